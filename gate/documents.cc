@@ -5,7 +5,7 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "model/scenarios/rules.h"
+#include "model/catalog/rules.h"
 #include "reports/tables/definitions.h"
 
 namespace gate {

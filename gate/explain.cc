@@ -10,7 +10,7 @@
 #include "base/command.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
-#include "model/scenarios/assumptions.h"
+#include "model/catalog/assumptions.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
 #include "reports/render/terms.h"

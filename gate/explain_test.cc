@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "model/invariants/verdict.h"
-#include "model/passes/concessions.h"
-#include "model/properties/properties.h"
-#include "model/scenarios/assumptions.h"
-#include "model/scenarios/rules.h"
+#include "model/catalog/assumptions.h"
+#include "model/catalog/concessions.h"
+#include "model/catalog/rules.h"
+#include "model/checks/verdict.h"
+#include "model/judge/properties.h"
 #include "reports/render/terms.h"
 #include "reports/result.h"
 

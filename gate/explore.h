@@ -14,8 +14,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "model/check.h"
 #include "model/scenarios/scenario.h"
+#include "model/search/check.h"
 #include "reports/report.pb.h"
 
 namespace gate {

@@ -8,7 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/command.h"
-#include "model/properties/properties.h"
+#include "model/judge/properties.h"
 #include "model/scenarios/scenario.pb.h"
 
 namespace gate {

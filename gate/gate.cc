@@ -19,7 +19,7 @@
 #include "gate/regressions.h"
 #include "gate/swarm.h"
 #include "gate/table.h"
-#include "model/scenarios/assumptions.h"
+#include "model/catalog/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"

@@ -13,7 +13,7 @@
 #include "gate/progress.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
-#include "model/swarm/swarm.h"
+#include "model/search/swarm/swarm.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
 

@@ -1,5 +1,5 @@
-// Implements `gate --swarm`: runs random walks (model/swarm/swarm.h) in worker processes, and
-// shrinks their failures.
+// Implements `gate --swarm`: runs random walks (model/search/swarm/swarm.h) in worker processes,
+// and shrinks their failures.
 #ifndef GATE_SWARM_H_
 #define GATE_SWARM_H_
 

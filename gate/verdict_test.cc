@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/command.h"
-#include "model/properties/properties.h"
+#include "model/judge/properties.h"
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/gate_text.h"

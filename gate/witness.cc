@@ -8,8 +8,8 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "gate/explore.h"
-#include "model/passes/writes.h"
-#include "model/witness.h"
+#include "model/catalog/writes.h"
+#include "model/search/witness.h"
 #include "reports/render/timeline.h"
 
 namespace gate {

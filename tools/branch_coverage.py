@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures which branches of lifecycle/ the gate's search takes, without its what-if scripts.
 
-Builds //model:explore_alone with Clang's source-based coverage and runs it on every scenario. A
+Builds //model/search:explore_alone with Clang's source-based coverage and runs it on every scenario. A
 branch is one outcome of a condition or one label of a switch, as llvm-cov counts them. Those inside
 macros, which only propagate errors, are left out, and so are the files in EXCLUDED.
 
@@ -37,9 +37,9 @@ def run(*command, **options):
 
 
 def build():
-    run("tools/bazel", "build", "--config=branches", "//model:explore_alone")
+    run("tools/bazel", "build", "--config=branches", "//model/search:explore_alone")
     return pathlib.Path(run("tools/bazel", "info", "--config=branches", "bazel-bin").strip(),
-                        "model", "explore_alone")
+                        "model/search/explore_alone")
 
 
 def explore(program, directory, parallel):

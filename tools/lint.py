@@ -33,6 +33,7 @@ ALLOWED_INCLUDES = {
     "reports/tables": ("reports", "engine", "model"),
     "gate": ("gate", "reports", "engine", "model"),
     "try": ("try", "reports", "engine"),
+    "tests/gate": ("model", "engine", "sim", "lifecycle"),
     "cli": ("cli", "reports", "engine"),
     "cli/fuzz": ("engine", "model", "reports", "try"),
     "cli/gate": ("cli", "gate", "reports", "engine"),
@@ -242,7 +243,7 @@ def _within(path, directories):
 def include_direction(files):
     """A source file includes only the directories that ALLOWED_INCLUDES lists for it."""
     for file in files:
-        if not file.is_cpp or file.top_dir not in DIRECTORIES:
+        if not file.is_cpp or not _within(file.path, ALLOWED_INCLUDES):
             continue
         directory = max((key for key in ALLOWED_INCLUDES if _within(file.path, (key,))), key=len)
         allowed = sorted({"base", *ALLOWED_INCLUDES[directory]})
@@ -266,11 +267,11 @@ def api_server_is_generic(files):
 
 def checks_are_independent(files):
     """A check that calls the code under test inherits its bugs, so checks include only the API.
-    Differential checks (model/invariants/compare.h) are exempt."""
+    Differential checks (model/checks/compare.h) are exempt."""
     checks = re.compile(
-        r"model/(?:properties/(?:checker|judge|findings)"
-        r"|(?:guarantees|invariants|conventions)/(?!compare)\w+(?<!_test)"
-        r"|passes/(?:objects|check_context))\.(?:cc|h)")
+        r"model/(?:judge/(?:checker|judge|findings)"
+        r"|(?:guarantees|checks)/(?!compare)\w+(?<!_test)"
+        r"|catalog/objects|passes/check_context)\.(?:cc|h)")
     for file in files:
         for index, line in enumerate(file.lines if checks.fullmatch(file.path) else ()):
             match = re.match(r'#include "(lifecycle/(?!api/)[^"]+)"', line)
@@ -337,7 +338,7 @@ def names_exist(files):
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
     known.update(vocabulary.properties(_reader(files), (file.path for file in files)))
     # The names of user actions and of known windows.
-    for table in ("sim/state/act.cc", "model/passes/concessions.cc"):
+    for table in ("sim/state/act.cc", "model/catalog/concessions.cc"):
         known.update(re.findall(r'"([a-z-]+)"', _reader(files)(table)))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")
     for file in files:
@@ -439,7 +440,7 @@ def report(findings):
 def read_tree(root):
     """Returns the project's text files under `root`, sorted by path."""
     files = []
-    for top in (*DIRECTORIES, "third_party", "tests", "tools", ".ci", "docs", "scenarios"):
+    for top in {*DIRECTORIES, "third_party", "tests", "tools", ".ci", "docs", "scenarios"}:
         for directory, _, names in os.walk(os.path.join(root, top)):
             for name in names:
                 path = os.path.join(directory, name)

@@ -114,7 +114,7 @@ def read_entries(path=ENTRIES, root=ROOT, *, needs_checks=True):
 
 def property_levels(root=ROOT):
     """Returns the level of each property, by its name."""
-    paths = (str(path.relative_to(root)) for path in root.glob("model/*/*.cc"))
+    paths = (str(path.relative_to(root)) for path in root.glob("model/**/*.cc"))
     return vocabulary.properties(lambda path: (root / path).read_text(encoding="utf-8"), paths)
 
 

@@ -6,10 +6,10 @@ import re
 # A kind of name: the file that declares the names, and its C++ enum or None.
 Kind = collections.namedtuple("Kind", "listed_in enumeration")
 KINDS = (
-    Kind("model/passes/writes.cc", "Write"),
-    Kind("model/passes/declared_writes.cc", None),
-    Kind("model/scenarios/rules.cc", None),
-    Kind("model/scenarios/assumptions.cc", None),
+    Kind("model/catalog/writes.cc", "Write"),
+    Kind("model/catalog/declared_writes.cc", None),
+    Kind("model/catalog/rules.cc", None),
+    Kind("model/catalog/assumptions.cc", None),
 )
 
 

@@ -10,7 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "sim/ptah/database.h"
 
-namespace model::spec {
+namespace model::guarantees {
 namespace {
 
 namespace api = lifecycle::api;
@@ -127,4 +127,4 @@ bool IsSelfApproved(const sim::World& world, const api::PtahMigration& migration
   return std::binary_search(authors.begin(), authors.end(), approval.spec().approver().username());
 }
 
-}  // namespace model::spec
+}  // namespace model::guarantees

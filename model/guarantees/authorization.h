@@ -5,11 +5,11 @@
 
 #include <string>
 
+#include "model/catalog/objects.h"
 #include "model/guarantees/facts.h"
-#include "model/passes/objects.h"
 #include "sim/state/world.h"
 
-namespace model::spec {
+namespace model::guarantees {
 
 // `resource` is that of `apply`, and must not be empty.
 Authorization AuthorizationOf(const sim::World& world, const ResourceView& resource,
@@ -27,6 +27,6 @@ bool IsVerified(const sim::World& world, const lifecycle::api::PtahMigrationPlan
 bool IsSelfApproved(const sim::World& world, const lifecycle::api::PtahMigration& migration,
                     const lifecycle::api::PtahMigrationApproval& approval);
 
-}  // namespace model::spec
+}  // namespace model::guarantees
 
 #endif  // MODEL_GUARANTEES_AUTHORIZATION_H_

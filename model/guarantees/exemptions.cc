@@ -7,7 +7,7 @@
 #include "model/passes/check_context.h"
 #include "sim/state/actor.h"
 
-namespace model::spec {
+namespace model::guarantees {
 namespace {
 
 namespace api = lifecycle::api;
@@ -401,4 +401,4 @@ absl::string_view GuaranteeBrokenBy(KnownWindow window) {
   return {};
 }
 
-}  // namespace model::spec
+}  // namespace model::guarantees

@@ -14,12 +14,12 @@
 #include <variant>
 
 #include "absl/strings/string_view.h"
+#include "model/catalog/concessions.h"
 #include "model/guarantees/facts.h"
 #include "model/guarantees/observe.h"
-#include "model/passes/concessions.h"
 #include "sim/state/assumption.h"
 
-namespace model::spec {
+namespace model::guarantees {
 
 // An operation for which a clause has failed.
 struct Case {
@@ -64,6 +64,6 @@ const Exemption* FindExemptionOfHang(const StuckResource& resource);
 // Returns the name of the guarantee that the window violates, or an empty string.
 absl::string_view GuaranteeBrokenBy(KnownWindow window);
 
-}  // namespace model::spec
+}  // namespace model::guarantees
 
 #endif  // MODEL_GUARANTEES_EXEMPTIONS_H_

@@ -12,7 +12,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace model::spec {
+namespace model::guarantees {
 
 enum class Actor : uint8_t {
   kOperator,
@@ -167,7 +167,7 @@ struct Rest {
   bool next_pass_waits = false;  // Set only with `shows_the_error`. It starts nothing for now.
 };
 
-// A resource that still exists once faults have stopped. See model/properties/end_state.h.
+// A resource that still exists once faults have stopped. See model/judge/end_state.h.
 struct Recovery {
   Phase phase = Phase::kOther;
   bool is_ready = false;
@@ -193,6 +193,6 @@ struct Recovery {
   std::optional<Rest> rest = {};
 };
 
-}  // namespace model::spec
+}  // namespace model::guarantees
 
 #endif  // MODEL_GUARANTEES_FACTS_H_

@@ -12,7 +12,7 @@
 #include "sim/ptah/runner.h"
 #include "sim/state/actor.h"
 
-namespace model::spec {
+namespace model::guarantees {
 namespace {
 
 namespace api = lifecycle::api;
@@ -417,4 +417,4 @@ bool HasWarnedOf(const PassTrace& trace, absl::string_view subject) {
   });
 }
 
-}  // namespace model::spec
+}  // namespace model::guarantees

@@ -9,14 +9,14 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "model/catalog/concessions.h"
+#include "model/catalog/objects.h"
 #include "model/guarantees/facts.h"
-#include "model/passes/concessions.h"
-#include "model/passes/objects.h"
 #include "model/passes/pass_record.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"
 
-namespace model::spec {
+namespace model::guarantees {
 
 // One step of any actor. `after` must precede sim::EndStep, which forgets settled operations.
 struct Transition {
@@ -52,6 +52,6 @@ ResourceView ResourceAt(const sim::World& world, const lifecycle::api::Key& key)
 // Whether the pass has sent a Warning Event that names `subject`.
 bool HasWarnedOf(const PassTrace& trace, absl::string_view subject);
 
-}  // namespace model::spec
+}  // namespace model::guarantees
 
 #endif  // MODEL_GUARANTEES_OBSERVE_H_

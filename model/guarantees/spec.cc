@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace model::spec {
+namespace model::guarantees {
 namespace {
 
 bool IsDispatched(const Moment& run) { return run.is_marked || run.has_job; }
@@ -339,4 +339,4 @@ std::span<const Guarantee> Guarantees() {
   return guarantees;
 }
 
-}  // namespace model::spec
+}  // namespace model::guarantees

@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "model/guarantees/facts.h"
 
-namespace model::spec {
+namespace model::guarantees {
 
 // The value of "if the premise, then the conclusion". Premises are counted, so that a guarantee
 // that never applied is reported as untested.
@@ -50,6 +50,6 @@ bool IsInSync(const Recovery& resource);
 // Whether executors with these targets must exclude each other.
 bool Overlap(const Target& one, const Target& other);
 
-}  // namespace model::spec
+}  // namespace model::guarantees
 
 #endif  // MODEL_GUARANTEES_SPEC_H_

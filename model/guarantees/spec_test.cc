@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "gtest/gtest.h"
 
-namespace model::spec {
+namespace model::guarantees {
 namespace {
 
 // Returns the clauses that fail, such as "claim-or-record/never both".
@@ -271,4 +271,4 @@ TEST(SpecTest, AWarningAsksForAPersonOnlyIfItIsDelivered) {
 }
 
 }  // namespace
-}  // namespace model::spec
+}  // namespace model::guarantees

@@ -11,12 +11,12 @@
 
 #include "absl/strings/numbers.h"
 #include "base/check.h"
-#include "model/check.h"
+#include "model/judge/properties.h"
 #include "model/mutation/observer.h"
 #include "model/passes/prepare.h"
-#include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/search/check.h"
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/api/reconcile.h"
-#include "model/passes/objects.h"
+#include "model/catalog/objects.h"
 #include "model/passes/pass.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"

@@ -9,7 +9,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
-#include "model/passes/objects.h"
+#include "model/catalog/objects.h"
 
 namespace model {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
+#include "model/catalog/objects.h"
 #include "model/passes/check_context.h"
-#include "model/passes/objects.h"
 #include "sim/actors.h"
 #include "sim/state/actor.h"
 #include "sim/users/external_edits.h"

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "model/catalog/writes.h"
 #include "model/passes/pass_record.h"
-#include "model/passes/writes.h"
 
 namespace model {
 namespace {

@@ -17,11 +17,11 @@
 #include "lifecycle/api/reconcile.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
+#include "model/catalog/writes.h"
 #include "model/passes/faults.h"
 #include "model/passes/memo.h"
 #include "model/passes/pass_record.h"
 #include "model/passes/windows.h"
-#include "model/passes/writes.h"
 #include "sim/apiserver/api_server.h"
 #include "sim/state/world.h"
 

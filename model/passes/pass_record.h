@@ -21,8 +21,8 @@
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
 #include "lifecycle/api/timing.h"
-#include "model/passes/concessions.h"
-#include "model/passes/writes.h"
+#include "model/catalog/concessions.h"
+#include "model/catalog/writes.h"
 #include "sim/state/world.h"
 
 namespace model {

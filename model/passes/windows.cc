@@ -1,6 +1,6 @@
 #include "model/passes/windows.h"
 
-#include "model/passes/objects.h"
+#include "model/catalog/objects.h"
 
 namespace model {
 

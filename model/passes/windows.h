@@ -16,7 +16,7 @@
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/kind.h"
-#include "model/passes/writes.h"
+#include "model/catalog/writes.h"
 #include "sim/state/truth.h"
 #include "sim/state/world.h"
 

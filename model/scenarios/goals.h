@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "model/invariants/verdict.h"
+#include "model/checks/verdict.h"
 #include "sim/actors.h"
 
 namespace model {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/random.h"
 #include "lifecycle/api/patch.h"
-#include "model/passes/objects.h"
+#include "model/catalog/objects.h"
 
 namespace model {
 namespace {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "lifecycle/api/kind.h"
+#include "model/judge/checker.h"
 #include "model/passes/pass.h"
-#include "model/properties/checker.h"
 #include "sim/actors.h"
 #include "sim/state/world.h"
 #include "sim/users/field_mutations.h"

@@ -8,8 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "model/check.h"
 #include "model/scenarios/scenario.h"
+#include "model/search/check.h"
 
 namespace model {
 namespace {

@@ -12,10 +12,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "engine/text_errors.h"
-#include "model/scenarios/assumptions.h"
+#include "model/catalog/assumptions.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/scenario_check.h"
 
@@ -151,6 +153,32 @@ absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& dir
   }
   if (wrong.empty()) return scenarios;
   return absl::InvalidArgumentError(absl::StrJoin(wrong, "; "));
+}
+
+absl::StatusOr<LoadedScenario> WithoutAssumption(const LoadedScenario& base,
+                                                 absl::string_view name) {
+  ASSIGN_OR_RETURN(const AssumptionInfo* info, AssumptionByName(name));
+  auto scenario = std::make_shared<Scenario>(*base.scenario);
+  const bool merged =
+      google::protobuf::TextFormat::MergeFromString(std::string(info->faults), scenario.get());
+  STOPGAP_CHECK(merged, "an assumption's faults are not valid Scenario fields");
+  scenario->add_dropped_assumptions(std::string(name));
+  scenario->clear_rules();
+  scenario->clear_writes();
+  scenario->clear_reaches();
+  scenario->set_combine(Scenario::EVERYWHERE);
+  // The new faults could make an exhaustive search infinite.
+  if (scenario->faults_max() == 0) scenario->set_faults_max(2);
+  const std::string derived = absl::StrCat(base.name, kDropSeparator, name);
+  // A replay cannot find a file outside scenarios/ by its name, so the schedule must contain it.
+  if (std::filesystem::path(base.path).is_absolute()) {
+    return ScenarioFromLines(derived,
+                             absl::StrSplit(FormatScenario(*scenario), '\n', absl::SkipEmpty()));
+  }
+  return LoadedScenario{.name = derived,
+                        .path = absl::StrCat("scenarios/", derived, ".textproto"),
+                        .sha256 = base::Sha256Hex(FormatScenario(*scenario)),
+                        .scenario = scenario};
 }
 
 bool MatchesGlob(absl::string_view glob, absl::string_view name) {

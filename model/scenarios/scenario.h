@@ -48,6 +48,14 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file);
 absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
                                                  absl::string_view name);
 
+// Joins the names of a scenario and a dropped assumption: "schema-always~clocks-agree".
+inline constexpr char kDropSeparator[] = "~";
+
+// Returns `base` with the named assumption dropped, its faults enabled, and no goals. Errors: as
+// AssumptionByName.
+absl::StatusOr<LoadedScenario> WithoutAssumption(const LoadedScenario& base,
+                                                 absl::string_view name);
+
 // Returns the names of all scenarios under `directory`, sorted by file name, without parsing them.
 // Errors: InvalidArgument if the directory is unreadable or has no *.textproto file.
 absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& directory);

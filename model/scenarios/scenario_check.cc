@@ -16,9 +16,9 @@
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/dispatch/design.h"
-#include "model/samples/script.h"
+#include "model/catalog/rules.h"
+#include "model/checks/sampled/script.h"
 #include "model/scenarios/goals.h"
-#include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/old_crd.h"
 #include "sim/state/step.h"
@@ -423,7 +423,7 @@ class Validator {
       const Scenario::WhatIf& what_if = scenario_.what_if(i);
       const Part part = whole_.Inside("what_if", what_if, i);
       RETURN_IF_ERROR(CheckDesigns(part, "designs", what_if.designs()));
-      if (FindIn(Writes(), samples::SplitOnce(what_if.before()).first) == nullptr) {
+      if (FindIn(Writes(), sampled::SplitOnce(what_if.before()).first) == nullptr) {
         return Expected(
             part.LineOf("before"),
             absl::StrCat("a durable write and its claim, such as \"job-created Apply\", "
@@ -432,7 +432,7 @@ class Validator {
       }
       for (int at = 0; at < what_if.script_size(); ++at) {
         const absl::Status status =
-            samples::ValidateScript(scenario_, what_if.given(), what_if.script(at));
+            sampled::ValidateScript(scenario_, what_if.given(), what_if.script(at));
         if (status.ok()) continue;
         return Expected(part.LineOf("script", at),
                         absl::StrCat("a valid script, but at ", status.message()));

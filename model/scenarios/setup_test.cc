@@ -12,8 +12,8 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "model/check.h"
 #include "model/scenarios/scenario.h"
+#include "model/search/check.h"
 
 namespace model {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "engine/explorer.h"
-#include "model/properties/excuses.h"
+#include "model/judge/excuses.h"
 #include "model/scenarios/scenario.pb.h"
 
 namespace model::table {

@@ -15,8 +15,8 @@
 #include "absl/status/statusor.h"
 #include "engine/run.h"
 #include "engine/schedule.h"
-#include "model/check.h"
-#include "model/search_observer.h"
+#include "model/search/check.h"
+#include "model/search/search_observer.h"
 #include "model/table/phrases.h"
 
 namespace model::table {

@@ -9,9 +9,9 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
-#include "model/invariants/queries.h"
+#include "model/catalog/objects.h"
+#include "model/checks/queries.h"
 #include "model/passes/check_context.h"
-#include "model/passes/objects.h"
 
 namespace model::table {
 namespace {

@@ -14,8 +14,8 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/search/witness.h"
 #include "model/table/cells.h"
-#include "model/witness.h"
 
 namespace model {
 namespace table {

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "model/check.h"
 #include "model/passes/pass_record.h"
+#include "model/search/check.h"
 #include "sim/apiserver/api_server.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"

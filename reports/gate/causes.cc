@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "model/guarantees/spec.h"
-#include "model/properties/properties.h"
+#include "model/judge/properties.h"
 #include "reports/result.h"
 
 namespace reports {
@@ -474,7 +474,7 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
     cause.set_risk(std::string(model::RiskText(info.risk)));
     return cause;
   }
-  for (const model::spec::Guarantee& guarantee : model::spec::Guarantees()) {
+  for (const model::guarantees::Guarantee& guarantee : model::guarantees::Guarantees()) {
     if (guarantee.name == property)
       cause.set_harm(absl::StrCat("breaks the guarantee \"", guarantee.headline, "\""));
   }

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/text_format.h"
-#include "model/properties/properties.h"
+#include "model/judge/properties.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/gate/tests.h"

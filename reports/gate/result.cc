@@ -8,8 +8,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "model/catalog/assumptions.h"
 #include "model/guarantees/spec.h"
-#include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
 
@@ -124,7 +124,7 @@ GuaranteeReport::Status StatusOf(const PropertyReport& guarantee, const GateRepo
 
 void AddGuarantees(GateReport& report) {
   report.clear_guarantees();
-  for (const model::spec::Guarantee& specified : model::spec::Guarantees()) {
+  for (const model::guarantees::Guarantee& specified : model::guarantees::Guarantees()) {
     for (const PropertyReport& counted : report.properties()) {
       if (counted.name() != specified.name) continue;
       GuaranteeReport& guarantee = *report.add_guarantees();

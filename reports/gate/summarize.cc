@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/schedule.h"
-#include "model/coverage.h"
+#include "model/catalog/assumptions.h"
+#include "model/catalog/safety_records.h"
+#include "model/catalog/writes.h"
+#include "model/judge/properties.h"
 #include "model/passes/windows.h"
-#include "model/passes/writes.h"
-#include "model/properties/properties.h"
-#include "model/safety_records.h"
-#include "model/scenarios/assumptions.h"
+#include "model/search/coverage.h"
 
 namespace reports {
 namespace {
@@ -67,7 +67,7 @@ KnownWindowReport ReportOf(model::KnownWindow window) {
   report.set_name(std::string(model::InfoOf(window).name));
   report.set_text(std::string(model::InfoOf(window).text));
   report.set_harm(std::string(model::InfoOf(window).harm));
-  report.set_guarantee(std::string(model::spec::GuaranteeBrokenBy(window)));
+  report.set_guarantee(std::string(model::guarantees::GuaranteeBrokenBy(window)));
   return report;
 }
 

@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "model/passes/writes.h"
-#include "model/scenarios/rules.h"
+#include "model/catalog/rules.h"
+#include "model/catalog/writes.h"
 #include "reports/result.h"
 
 namespace reports {

@@ -1,5 +1,5 @@
 // Computes which lifecycle rules and durable writes each family reached during a gate run. Every
-// rule and write must be reached unless its declaration exempts it (model/scenarios/rules.h).
+// rule and write must be reached unless its declaration exempts it (model/catalog/rules.h).
 
 #ifndef REPORTS_TABLES_COVERAGE_H_
 #define REPORTS_TABLES_COVERAGE_H_

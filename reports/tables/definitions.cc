@@ -10,13 +10,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "model/invariants/verdict.h"
-#include "model/passes/concessions.h"
-#include "model/passes/writes.h"
-#include "model/properties/excuses.h"
-#include "model/properties/properties.h"
-#include "model/scenarios/assumptions.h"
-#include "model/scenarios/rules.h"
+#include "model/catalog/assumptions.h"
+#include "model/catalog/concessions.h"
+#include "model/catalog/rules.h"
+#include "model/catalog/writes.h"
+#include "model/checks/verdict.h"
+#include "model/judge/excuses.h"
+#include "model/judge/properties.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
 #include "reports/tables/promises.h"
@@ -39,7 +39,7 @@ constexpr ReferencePage kPropertiesPage = {
     "it is no violation. See [how a run is judged](../internals/judging.md). The "
     "[verdicts](#verdicts) at the end are the conclusions that a pass implies by its writes."};
 constexpr ReferencePage kAssumptionsPage = {
-    "gate/assumptions.md", "Assumptions", "`model/scenarios/assumptions.cc`",
+    "gate/assumptions.md", "Assumptions", "`model/catalog/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
     "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
     "Further conditions are [outside the model](limits.md#outside-the-model)."};
@@ -51,18 +51,18 @@ constexpr ReferencePage kExemptionsPage = {
     "window or hole. The default design has none. A hole still fails the gate: its rows only let "
     "the search continue. `--verbose` counts what an assumption has excused."};
 constexpr ReferencePage kRulesPage = {
-    "lifecycle/rules.md", "Rules", "`model/scenarios/rules.cc`",
+    "lifecycle/rules.md", "Rules", "`model/catalog/rules.cc`",
     "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
     "name to find the code. The [overview](overview.md) shows how the rules fit together. A full "
     "gate fails if a rule is never followed, unless it is exempt from coverage."};
 constexpr ReferencePage kWritesReferencePage = {
-    "lifecycle/writes.md", "Durable writes", "`model/passes/writes.cc` and `declared_writes.cc`",
+    "lifecycle/writes.md", "Durable writes", "`model/catalog/writes.cc` and `declared_writes.cc`",
     "These are all the changes that the controllers store. One request can match several entries. "
     "Paths outside `metadata` and `spec` are relative to `status`. "
     "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "
     "each."};
 constexpr ReferencePage kSafetyStatePage = {
-    "gate/safety-state.md", "Safety state", "`model/safety_records.cc`",
+    "gate/safety-state.md", "Safety state", "`model/catalog/safety_records.cc`",
     "Recovery from a crash depends on these records. A full gate fails unless each is written by "
     "the families that have it, and by no other."};
 constexpr ReferencePage kPromisesPage = {
@@ -278,7 +278,7 @@ std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedNa
 std::string ExemptionsTable() {
   std::string text =
       "\n| assumption, window or hole | property | clause | cause |\n| --- | --- | --- | --- |\n";
-  for (const model::spec::Exemption& row : model::spec::Exemptions()) {
+  for (const model::guarantees::Exemption& row : model::guarantees::Exemptions()) {
     const absl::string_view ground =
         std::visit([](auto one) { return model::InfoOf(one).name; }, row.ground);
     const auto* window = std::get_if<model::KnownWindow>(&row.ground);

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "model/scenarios/assumptions.h"
+#include "model/catalog/assumptions.h"
 #include "reports/gate/summarize.h"
 
 namespace reports {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "model/properties/properties.h"
+#include "model/judge/properties.h"
 
 namespace reports {
 namespace {

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
-#include "model/safety_records.h"
+#include "model/catalog/safety_records.h"
 
 namespace reports {
 namespace {

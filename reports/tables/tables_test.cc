@@ -12,7 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "model/scenarios/rules.h"
+#include "model/catalog/rules.h"
 #include "reports/gate/summarize.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/definitions.h"

@@ -10,7 +10,7 @@
 
 namespace sim {
 
-// model/scenarios/assumptions.cc has their names and statements.
+// model/catalog/assumptions.cc has their names and statements.
 enum class Assumption : uint8_t {
   kExecutorStopsOnTime,
   kStatementEndsWithClient,

@@ -238,7 +238,7 @@ struct PersistentRejection {
   friend bool operator==(const PersistentRejection&, const PersistentRejection&) = default;
 };
 
-// How far a run has been followed beyond the end of its scenario (model/replanning.h).
+// How far a run has been followed beyond the end of its scenario (model/search/replanning.h).
 enum class Replanning : uint8_t {
   kNotFollowed,
   kAwaited,  // No reading has been claimed yet.

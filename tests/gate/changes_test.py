@@ -93,7 +93,7 @@ def build_the_guides_versions(directory):
         "bug": edit(settle, after, after + bug),
         "fix": edit(settle, before, fix + before),
         "declared": edit(settle, before, fix + before) + edit(
-            "model/passes/declared_writes.cc", "  return {\n", "  return {\n" + declaration),
+            "model/catalog/declared_writes.cc", "  return {\n", "  return {\n" + declaration),
     }
     (directory / "guide.toml").write_text(
         "".join(f"[[mutant]]\nname = '{name}'\n{text}" for name, text in edits.items()))

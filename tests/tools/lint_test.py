@@ -103,8 +103,8 @@ class TestLayoutRules:
 
 
 class TestNames:
-    NAMED = (("model/passes/writes.cc", '    {.name = "cup-filled", .title = "cup"},\n'),
-             ("model/scenarios/rules.cc",
+    NAMED = (("model/catalog/writes.cc", '    {.name = "cup-filled", .title = "cup"},\n'),
+             ("model/catalog/rules.cc",
               '    {.name = "fill-the-cup",\n    {.name = "drink-from-it",\n'))
     CUPS = "docs/" + "cups.md"
     CHAPTER = "# Cups\n\n### cup-filled\n\n### fill-the-cup\n\n### drink-from-it\n"
@@ -115,9 +115,9 @@ class TestNames:
     def test_enumerators_match_the_name_table(self):
         for written, expected in (("kCupFilled", []), ("kFilledCup", ["enumerators_are_names"]),
                                   ("kCupFilled,\n  kMore", ["enumerators_are_names"])):
-            header = ("// Writes.\n#ifndef MODEL_PASSES_WRITES_H_\n#define MODEL_PASSES_WRITES_H_\n"
+            header = ("// Writes.\n#ifndef MODEL_CATALOG_WRITES_H_\n#define MODEL_CATALOG_WRITES_H_\n"
                       f"enum class Write : int {{\n  {written},\n}};\n#endif\n")
-            assert self.broken(self.CHAPTER, ("model/passes/writes.h", header)) == expected, written
+            assert self.broken(self.CHAPTER, ("model/catalog/writes.h", header)) == expected, written
 
     def test_names_in_comments_must_exist(self):
         for text, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),
@@ -138,10 +138,10 @@ class TestNames:
 class TestDependency:
     def test_a_check_includes_only_the_api(self):
         for path, header, expected in (
-                ("model/invariants/lease.cc", "lifecycle/rules/names_rule.h",
+                ("model/checks/lease.cc", "lifecycle/rules/names_rule.h",
                  ["checks_are_independent"]),
-                ("model/invariants/lease.cc", "lifecycle/api/names.h", []),
-                ("model/invariants/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
+                ("model/checks/lease.cc", "lifecycle/api/names.h", []),
+                ("model/checks/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
             assert broken_rules((path, f'#include "{header}"')) == expected, path
 
     def test_includes_follow_the_dependency_direction(self):

@@ -21,13 +21,17 @@ load(
 # depend on each other through a library outside the unit.
 #
 # A larger unit shortens the first build, and lengthens the build after an edit. So lifecycle/ has
-# no entry. Nor have model/passes and model/invariants, which include the controllers' headers.
-# For the same reason, the other entries include only lifecycle/api/ and few other headers of it.
+# no entry. Nor has model/checks, which includes the controllers' headers. For the same reason, the
+# entries other than "passes" include only lifecycle/api/ and few other headers of it.
 SHARED_UNITS = {
     "gate": [
         "//reports/gate:gate",
         "//reports/tables:tables",
         "//gate:gate",
+    ],
+    "passes": [
+        "//model/catalog:catalog",
+        "//model/passes:passes",
     ],
     "process": [
         "//base:command",
@@ -45,13 +49,12 @@ SHARED_UNITS = {
         "//reports/render:render",
     ],
     "scenarios": [
-        "//model/conventions:conventions",
-        "//model/properties:properties",
+        "//model/judge:judge",
         "//model/scenarios:scenarios",
     ],
     "search": [
-        "//model:model",
-        "//model/swarm:swarm",
+        "//model/search:search",
+        "//model/search/swarm:swarm",
         "//model/table:table",
     ],
     "sim_cluster": [
@@ -75,6 +78,7 @@ _LIFECYCLE_USERS = [
     "reports/gate",
     "reports/tables",
     "sim",
+    "tests/gate",
 ]
 
 # The options of the code that uses each precompiled header. GCC ignores a header that was compiled
@@ -201,7 +205,7 @@ def shared_unit(name):
         name = name + "_code",
         srcs = [":%s_unit" % name],
         deps = [member + "_sources" for member in members],
-        # A dependency may call back into a member, as the checks call model/properties.
+        # A dependency may call back into a member, as the checks call model/judge.
         alwayslink = True,
         visibility = ["//%s:__pkg__" % package for package in depset(packages).to_list()],
     )

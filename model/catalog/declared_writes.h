@@ -1,0 +1,35 @@
+// Declares durable writes by the kind of their object and their fields.
+//
+// See: docs/gate/add-a-write.md.
+
+#ifndef MODEL_CATALOG_DECLARED_WRITES_H_
+#define MODEL_CATALOG_DECLARED_WRITES_H_
+
+#include <vector>
+
+#include "absl/strings/string_view.h"
+
+namespace model {
+
+struct WriteDeclaration {
+  absl::string_view name;   // Unique among all writes: "receipt-written".
+  absl::string_view kinds;  // Separated by spaces: "PtahSchema PtahMigration".
+  bool creates = false;     // It creates the object. Otherwise it updates one.
+  // JSON paths, separated by spaces: "status.note metadata.annotations[example.com/receipt]". A
+  // request is this write if it changes a field at or below one of them, and is no recognized
+  // write. A create must set such a field, unless there are none. A key may end in "*".
+  absl::string_view fields = {};
+  absl::string_view title;  // A short noun phrase for tables: "audit receipt".
+  absl::string_view does;   // A verb phrase for traces: "writes the audit receipt".
+  absl::string_view definition;
+  bool schema = true;  // Whether this family makes the write. The gate must reach it for each.
+  bool migration = true;
+  // Leaves it out of the table of an Apply. `stopgap table --all` has every write.
+  bool only_in_all = false;
+};
+
+std::vector<WriteDeclaration> DeclaredWrites();
+
+}  // namespace model
+
+#endif  // MODEL_CATALOG_DECLARED_WRITES_H_

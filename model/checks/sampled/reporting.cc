@@ -1,0 +1,178 @@
+// Checks errors-are-not-ignored and events-follow-writes.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "lifecycle/api/names.h"
+#include "model/catalog/objects.h"
+#include "model/checks/sampled/rerun.h"
+
+namespace model::sampled {
+namespace {
+
+ResourceView StartOf(const OriginalPass& pass) {
+  return ViewOf(pass.record.trace.start->Find(pass.record.trace.resource)->object);
+}
+
+const api::EventCall* FindEvent(const Rerun& rerun, absl::string_view reason) {
+  for (const api::EventCall& event : rerun.events) {
+    if (event.reason == reason) return &event;
+  }
+  return nullptr;
+}
+
+bool WarnsOfMore(const Rerun& original, const Rerun& rerun) {
+  return std::ranges::any_of(rerun.events, [&](const api::EventCall& event) {
+    return event.warning && FindEvent(original, event.reason) == nullptr;
+  });
+}
+
+// Whether a migration has warned of a failure in setting a TTL, or after it has retired its claim
+// (account-before-cleanup).
+bool DefersCleanup(const OriginalPass& pass, const Rerun& original, const Rerun& rerun, size_t at) {
+  const auto stages_release = [](const Request& one) {
+    const auto* migration = dynamic_cast<const api::PtahMigration*>(one.stored.get());
+    return migration != nullptr && migration->status().has_pending_lock_release();
+  };
+  const Request& failed = rerun.requests[at];
+  const bool sets_ttl = failed.kind == api::Kind::kJob && failed.write && !failed.create;
+  const bool releases =
+      std::any_of(rerun.requests.begin(), rerun.requests.begin() + at, stages_release);
+  return StartOf(pass).migration != nullptr && (sets_ttl || releases) &&
+         WarnsOfMore(original, rerun);
+}
+
+// Whether the lifecycle lets a pass continue after the failure of request `at`.
+bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
+  const ResourceView start = StartOf(pass);
+  const Request& failed = rerun.requests[at];
+  const bool applying = start.claim != nullptr && IsApply(*start.claim);
+  // Storing a changed epoch, or a wait for the Lease, is part of a renewal.
+  const WriteSet writes = pass.record.trace.writes;
+  const bool new_epoch =
+      writes.Has(Write::kLeaseLossRecorded) || writes.Has(Write::kLeaseEpochRecorded);
+  const bool has_read_lease = at > 0 && rerun.requests[at - 1].kind == api::Kind::kLease;
+  const auto of_lease = [&](const Request& one) {
+    const bool confirms_the_claim = one.kind == api::Kind::kPtahMigration && at > 0;
+    const bool shows_the_wait = one.write && has_read_lease && writes.Has(Write::kWaitingShown);
+    return one.kind == api::Kind::kLease || shows_the_wait ||
+           (new_epoch && (one.write || confirms_the_claim));
+  };
+  // wait-for-a-deleted-migrations-run always ends with a renewal, and ignores its result.
+  if (applying && start.migration != nullptr && IsDeleting(start) &&
+      (of_lease(failed) || !rerun.result.status.ok())) {
+    return std::all_of(rerun.requests.begin() + at + 1, rerun.requests.end(), of_lease);
+  }
+  if (failed.write || !rerun.result.requeue_after_ms) return false;
+  // A failed check for a live executor counts as finding one, and the Pods that are listed only
+  // for a condition can wait. failed-read-proves-nothing checks the verdicts that follow.
+  const bool repeated = std::any_of(rerun.requests.begin(), rerun.requests.begin() + at,
+                                    [&](const Request& one) { return one.kind == failed.kind; });
+  if (failed.kind == api::Kind::kJob)
+    return applying &&
+           (repeated || start.schema != nullptr || start.claim->lease_continuity_lost());
+  return failed.kind == api::Kind::kPod && (at + 1 == rerun.requests.size() ||
+                                            (applying && (repeated || start.migration != nullptr)));
+}
+
+// Whether the pass creates a Job, or changes another holder's Lease, after Lease write `at` fails.
+bool ActsWithoutTheLease(const OriginalPass& pass, size_t at, Error error) {
+  const Rerun rerun = pass.With({.failing = at, .error = error});
+  return std::any_of(
+      rerun.requests.begin() + at + 1, rerun.requests.end(), [&](const Request& one) {
+        return (one.kind == api::Kind::kJob && one.create) ||
+               (one.kind == api::Kind::kLease && one.write && error == Error::kTakeover);
+      });
+}
+
+// Whether the pass makes the failure of request `at` known, writes nothing more, and will be
+// retried.
+bool OnlyReportsIt(const Rerun& original, const Rerun& rerun, size_t at) {
+  const bool writes_on = std::any_of(rerun.requests.begin() + at + 1, rerun.requests.end(),
+                                     [](const Request& one) { return one.write; });
+  const bool requeues = WarnsOfMore(original, rerun) && rerun.result.requeue_after_ms.has_value();
+  return !writes_on && (!rerun.result.status.ok() || requeues);
+}
+
+// All other Events are Warnings.
+constexpr absl::string_view kNormalEvents[] = {api::event::kOperationStarted};
+
+}  // namespace
+
+Fields IgnoredErrors(const OriginalPass& pass) {
+  Fields found;
+  const Rerun original = pass.With({});
+  if (!original.result.status.ok()) {
+    found.Expect("(no error can be tried, because the unchanged pass now fails)", false);
+    return found;
+  }
+  for (size_t at = 0; at < original.requests.size(); ++at) {
+    const Request& failed = original.requests[at];
+    if (failed.write && failed.kind == api::Kind::kLease) {
+      found.Expect("a rejected Lease write", !ActsWithoutTheLease(pass, at, Error::kForbidden));
+      found.Expect("a takeover just before its Lease write",
+                   !ActsWithoutTheLease(pass, at, Error::kTakeover));
+    }
+    const Rerun rerun = pass.With({.failing = at});
+    const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
+    if (stops || DefersCleanup(pass, original, rerun, at) || MayContinue(pass, rerun, at)) continue;
+    const std::string timeout = absl::StrCat("a timeout of the ", api::KindName(failed.kind),
+                                             failed.write ? " write" : " read", " at ",
+                                             failed.site.file, ":", failed.site.line);
+    if (OnlyReportsIt(original, rerun, at)) {
+      found.Add({.subject = "the reaction to " + timeout,
+                 .was = "the pass returns the error at once",
+                 .now = "the pass reports the error in another way, or later",
+                 .edit = "model/checks/sampled/reporting.cc: MayContinue"});
+    } else {
+      found.Expect(timeout, false);
+    }
+  }
+  const Rerun gone = pass.With({.key = pass.record.trace.resource});
+  found.Expect("NotFound for its resource",
+               gone.result.status.ok() && !gone.result.requeue_after_ms);
+  return found;
+}
+
+Fields WrongEvents(const OriginalPass& pass) {
+  const Rerun rerun = pass.With({});
+  const ResourceView start = StartOf(pass);
+  const WriteSet writes = pass.record.trace.writes;
+  Fields events;
+  const auto expect = [&](const char* reason, bool due) {
+    const auto text = [](bool is_emitted) {
+      return std::string(is_emitted ? "emitted" : "not emitted");
+    };
+    events.Pin(absl::StrCat("the Event ", reason), text(FindEvent(rerun, reason) != nullptr),
+               text(due));
+  };
+  expect(api::event::kOperationStarted, writes.Has(Write::kJobRecorded));
+  expect(api::event::kUnresolvedRunRestored,
+         writes.Has(Write::kRecordRestored) && !writes.Has(Write::kRunAccounted));
+  expect("OperationRetried", start.migration != nullptr && writes.Has(Write::kReadingRetried));
+  expect("RealmReleaseNotStaged", false);
+  expect("RealmReleaseDeferred", false);
+  expect(api::event::kMigrationJobCleanupDeferred, false);
+  if (!IsDeleting(start) && start.unresolved == nullptr &&
+      !start.meta->annotations().contains(api::annotation::kUnresolvedRun))
+    expect("UnresolvedRunLost", false);
+  for (const api::EventCall& event : rerun.events) {
+    const bool is_normal = std::ranges::count(kNormalEvents, event.reason) > 0;
+    if (event.warning == is_normal) {
+      events.Add(
+          {.subject = "the Event " + event.reason,
+           .was = is_normal ? "a Normal Event" : "not emitted, or a Warning",
+           .now = absl::StrCat(event.warning ? "a Warning: " : "a Normal Event: ", event.message),
+           .edit = "model/checks/sampled/reporting.cc: kNormalEvents"});
+    }
+    events.Pin("the object of an Event", api::ShortName(event.about), api::ShortName(*start.key));
+    if (event.message.empty()) events.Pin("the message of an Event", event.message, "any text");
+  }
+  return events;
+}
+
+}  // namespace model::sampled

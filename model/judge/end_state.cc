@@ -1,0 +1,447 @@
+#include "model/judge/end_state.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/identity.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/plan_content.h"
+#include "lifecycle/api/retirement.h"
+#include "lifecycle/api/runner_contract.h"
+#include "lifecycle/rules/names_rule.h"
+#include "model/checks/queries.h"
+#include "model/guarantees/spec.h"
+#include "model/passes/check_context.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
+#include "sim/state/old_crd.h"
+#include "sim/users/artifacts.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// Each obstacle is given as the text by which a user would recognize it: a reason, or the name of
+// the object at fault.
+using Obstacles = std::vector<std::string>;
+
+// An obstacle that only prose can describe. No wording is required, so any report of a failure
+// names it.
+constexpr char kUnnamed[] = "";
+
+bool HasAMessage(const ResourceView& view) {
+  return absl::c_any_of(ConditionsOf(view), [](const api::Condition& condition) {
+    return !condition.message().empty();
+  });
+}
+
+bool ReportsAFailure(const ResourceView& view) {
+  const bool has_failed = *view.phase == api::phase::kFailed ||
+                          *view.phase == api::phase::kBlocked ||
+                          IsTrue(ConditionsOf(view), api::condition::kReconciliationFailed) ||
+                          (view.claim != nullptr && view.claim->attempt() > 1);
+  return has_failed && HasAMessage(view);
+}
+
+const api::ArtifactSpec& ArtifactSpecOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->spec().desired() : view.migration->spec().artifact();
+}
+
+bool StatusNames(const ResourceView& view, const std::string& obstacle) {
+  if (obstacle == kUnnamed) return ReportsAFailure(view);
+  return absl::c_any_of(ConditionsOf(view), [&](const api::Condition& condition) {
+    return condition.reason() == obstacle || absl::StrContains(condition.message(), obstacle);
+  });
+}
+
+bool StatusNamesAny(const ResourceView& view, const Obstacles& obstacles) {
+  return absl::c_any_of(obstacles, [&](const std::string& one) { return StatusNames(view, one); });
+}
+
+// Returns the database to which a Pod with `secret` and this realm would connect, or null.
+const sim::Database* DatabaseBehind(const sim::World& world, const std::string& secret,
+                                    const std::string& coordination_digest) {
+  const int32_t index = sim::DatabaseBehind(
+      world, [&](const std::string& one) { return one == secret; }, coordination_digest);
+  return index < 0 ? nullptr : &*world.truth.databases[index];
+}
+
+std::string CoordinationDigestOfSpec(sim::Handle resource) {
+  const api::TargetSpec& target = TargetOf(ViewOf(resource));
+  return lifecycle::rules::CoordinationDigest({.engine = target.engine(),
+                                               .namespace_ = resource->key.namespace_,
+                                               .coordination_key = target.coordination_key(),
+                                               .realm_name = target.realm_ref().name()});
+}
+
+const sim::Database* DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
+  return DatabaseBehind(world, TargetOf(view).url_from().name(),
+                        view.object->memo->Call<CoordinationDigestOfSpec>(view.object));
+}
+
+// Returns the content that the resource's tag has now.
+sim::Content ContentOfSpec(const sim::World& world, const ResourceView& view) {
+  return world.truth.registry->ContentOf(ArtifactSpecOf(view).oci_ref());
+}
+
+bool IsIdle(const ResourceView& view) {
+  return view.claim == nullptr && !IsDeleting(view) && !IsOwed(view);
+}
+
+guarantees::Phase PhaseOf(const ResourceView& view) {
+  if (*view.phase == api::phase::kInSync) return guarantees::Phase::kInSync;
+  if (*view.phase == api::phase::kBlocked) return guarantees::Phase::kBlocked;
+  if (*view.phase == api::phase::kFailed) return guarantees::Phase::kFailed;
+  return *view.phase == api::phase::kSuspended ? guarantees::Phase::kSuspended
+                                               : guarantees::Phase::kOther;
+}
+
+bool DatabaseHasRelease(const sim::World& world, const ResourceView& view) {
+  const sim::Database* database = DatabaseOfSpec(world, view);
+  return database != nullptr && sim::HasRelease(view.family, *database, ContentOfSpec(world, view));
+}
+
+// Returns the Lease that the resource's claim or proof needs, if another operation holds it.
+const api::Lease* ForeignLeaseOf(const sim::World& world, const ResourceView& view) {
+  if (view.proof == nullptr && view.claim == nullptr) return nullptr;
+  const bool proves = view.proof != nullptr;
+  const api::Lease* lease = LeaseOf(
+      world, proves ? view.proof->coordination_digest() : view.claim->coordination_digest());
+  if (lease == nullptr || lease->spec().holder_identity().empty()) return nullptr;
+  const std::string& id = proves ? view.proof->apply_operation_id() : view.claim->id();
+  return lease->spec().holder_identity() == api::HolderIdentity(view.meta->uid(), id) ? nullptr
+                                                                                      : lease;
+}
+
+// Whether a claim, proof or pending release of any resource names the Lease's holder.
+bool IsNamedByARecord(const sim::World& world, const api::Lease& lease) {
+  const sim::OperationTruth* holder = HolderOf(world, lease);
+  if (holder == nullptr) return false;
+  const ResourceView view = guarantees::ResourceAt(world, holder->resource);
+  return (view.claim != nullptr && view.claim->id() == holder->id) ||
+         (view.proof != nullptr && view.proof->apply_operation_id() == holder->id) ||
+         (view.release != nullptr && view.release->operation_id() == holder->id);
+}
+
+// Whether the status names a Lease that another resource holds. That one is judged in its turn.
+bool WaitsBehindAnotherResource(const sim::World& world, const ResourceView& view) {
+  if (!IsTrue(ConditionsOf(view), api::condition::kWaitingForLease)) return false;
+  const api::Lease* lease = ForeignLeaseOf(world, view);
+  return lease != nullptr && IsNamedByARecord(world, *lease);
+}
+
+// The namespace controller deletes nothing else until the Pods are gone, and a Pod on a lost node
+// needs a person. The conditions of the Namespace say so.
+bool NamespaceWaitsForAPod(const sim::World& world, const ResourceView& view) {
+  const std::string& space = view.key->namespace_;
+  if (!sim::Contains(world.truth.deleted_namespaces, space)) return false;
+  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
+    const api::Key& key = entry.object->key;
+    return key.kind == api::Kind::kPod && key.namespace_ == space &&
+           api::MetaOf(*entry.object->message).deletion_timestamp_ms() != 0;
+  });
+}
+
+// A Pod on a lost node never reaches a terminal phase, so a user must delete it.
+Obstacles LostPods(const sim::World& world) {
+  Obstacles pods;
+  for (const sim::PodRun& run : world.runs) {
+    const sim::Entry* entry = run.lost_at_ms == 0 ? nullptr : sim::PodOf(world, run);
+    if (entry != nullptr && !HasStopped(entry->object->As<api::Pod>()))
+      pods.push_back(run.pod_name);
+  }
+  return pods;
+}
+
+// Whether only a proof and the cleanup of its retired Job remain, and a Pod is lost. A suspended
+// schema then has two obstacles, and its status may name either one first.
+bool RetirementWaitsWithItsProof(const sim::World& world, const ResourceView& view) {
+  if (view.proof == nullptr || view.claim != nullptr || view.release != nullptr) return false;
+  const api::PendingBindingRetirement retirement = api::RetirementOf(view.schema->status());
+  const bool is_only_its_job =
+      !retirement.has_plan() && retirement.job().name() == view.proof->apply_job_name();
+  return is_only_its_job && !IsDeleting(view) && !LostPods(world).empty();
+}
+
+// Obstacles that make every pass fail before it may write a status. Only an Event can name them.
+Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  if (!sim::PrunedFields(world).empty()) obstacles.push_back(kUnnamed);
+  if (IsUnknownType(view)) obstacles.push_back(view.claim->type());
+  if (IsNewer(view, world.processes.back().configuration->controller_state_version)) {
+    obstacles.push_back(kUnnamed);
+  }
+  const api::Lease* lease = ForeignLeaseOf(world, view);
+  if (lease != nullptr && NeverExpires(*lease)) obstacles.push_back(lease->metadata().name());
+  return obstacles;
+}
+
+// Obstacles that make every attempt at an operation fail.
+Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  const std::string& space = view.key->namespace_;
+  const api::ExecutionSpec& execution = ExecutionOf(view);
+  for (const api::Key& key :
+       {api::Key{api::Kind::kServiceAccount, space, execution.service_account_name()},
+        api::Key{api::Kind::kRuntimeClass, "", execution.runtime_class_name()},
+        api::Key{api::Kind::kPriorityClass, "", execution.priority_class_name()}}) {
+    if (!key.name.empty() && world.Find(key) == nullptr) obstacles.push_back(key.name);
+  }
+  const api::ConfigMapKeySelector& selector = ArtifactSpecOf(view).verification_policy_from();
+  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
+  if (policy == nullptr || !policy->data().contains(selector.key()))
+    obstacles.push_back(selector.name());
+  if (DatabaseOfSpec(world, view) == nullptr) obstacles.push_back(sim::kNoDatabaseMessage);
+  if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back(kUnnamed);
+  const auto is_default_class = [](const sim::Entry& entry) {
+    return entry.object->key.kind == api::Kind::kPriorityClass &&
+           entry.object->As<api::PriorityClass>().global_default();
+  };
+  if (absl::c_count_if(world.objects, is_default_class) > 1) obstacles.push_back(kUnnamed);
+  if (HasUnreadableCopy(view)) obstacles.push_back(api::annotation::kUnresolvedRun);
+  for (const sim::Entry& entry : world.objects) {
+    const api::Key& key = entry.object->key;
+    if (key.namespace_ != space) continue;
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    const bool is_part_of_a_plan = key.kind == api::Kind::kPtahSchemaPlan ||
+                                   key.kind == api::Kind::kPtahSchemaPlanChunk ||
+                                   key.kind == api::Kind::kPtahMigrationPlan;
+    const bool can_be_adopted =
+        meta.deletion_timestamp_ms() == 0 && meta.owner_references_size() == 1;
+    if (is_part_of_a_plan && !can_be_adopted) obstacles.push_back(key.name);
+    const bool has_occupied_projection =
+        key.kind == api::Kind::kPtahSchemaPlan &&
+        !CanBeProjected(world, entry.object->As<api::PtahSchemaPlan>());
+    if (has_occupied_projection) obstacles.push_back(kUnnamed);
+  }
+  return obstacles;
+}
+
+void AddObstaclesOfSchema(const sim::Database& database, const api::PtahSchema& schema,
+                          Obstacles& obstacles) {
+  const api::SchemaPolicy& policy = schema.spec().policy();
+  const sim::SchemaPlan plan = sim::PlanToDeclared(database, schema.spec().target().engine());
+  if (sim::ChangesAudit(database, plan) &&
+      absl::c_linear_search(policy.protected_tables(), sim::kAuditTable)) {
+    obstacles.push_back(api::error_code::kProtectedTable);
+  }
+}
+
+void AddObstaclesOfMigration(const sim::Database& database, const sim::Content& content,
+                             Obstacles& obstacles) {
+  const sim::Reading history = sim::ReadingOf(database, content);
+  if (history.dirty) obstacles.push_back(api::reason::kHistoryDirty);
+  if (history.ahead) obstacles.push_back(api::reason::kHistoryAhead);
+  if (history.rewritten) obstacles.push_back(api::reason::kHistoryModified);
+  const auto is_recorded = [](const sim::Database::File& file) { return file.recorded; };
+  if (!absl::c_is_partitioned(database.files, is_recorded))
+    obstacles.push_back(api::reason::kHistoryOutOfOrder);
+}
+
+// Obstacles in the spec, the artifact or the database.
+Obstacles ObstaclesToAPlan(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  if (api::DialectOfEngine(TargetOf(view).engine()).empty())
+    obstacles.push_back(api::reason::kUnsupportedEngine);
+  if (world.person.Left(sim::Act::kSign) > 0)
+    obstacles.push_back(api::error_code::kVerificationRefused);
+  if (view.schema != nullptr) {
+    for (const std::string& pattern : view.schema->spec().policy().exclude()) {
+      if (absl::c_count(pattern, '[') > absl::c_count(pattern, ']')) obstacles.push_back(pattern);
+    }
+  }
+  const sim::Database* database = DatabaseOfSpec(world, view);
+  if (database == nullptr) return obstacles;
+  if (view.schema != nullptr) {
+    AddObstaclesOfSchema(*database, *view.schema, obstacles);
+  } else {
+    AddObstaclesOfMigration(*database, ContentOfSpec(world, view), obstacles);
+  }
+  return obstacles;
+}
+
+// Whether no reading can complete the proof, and no user has settled it.
+bool ProofCannotComplete(const sim::World& world, const ResourceView& view,
+                         const Concessions& concessions) {
+  const api::PendingObservation& proof = *view.proof;
+  const bool lacks_artifact =
+      !concessions.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
+  const sim::Database* database =
+      DatabaseBehind(world, proof.target().url_from().name(), proof.coordination_digest());
+  const bool is_pointed_away =
+      database == nullptr || database->identity_digest != proof.plan().target_identity_digest();
+  const bool is_settled = concessions.has_proof_settlement && IsSettledByUser(view);
+  return (lacks_artifact || is_pointed_away) && !is_settled;
+}
+
+// Whether the operator has let go of a deleted resource, and only the garbage collector holds it
+// for a dependent that a person must remove. The resource's finalizers show that.
+bool DeletionWaitsForADependent(const sim::World& world, const ResourceView& view) {
+  const auto& finalizers = view.meta->finalizers();
+  if (!IsDeleting(view) || finalizers.size() != 1 || finalizers[0] != api::kForegroundFinalizer)
+    return false;
+  return absl::c_all_of(world.objects, [&](const sim::Entry& entry) {
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    return !sim::ControlledBy(meta, view.meta->uid()) || meta.deletion_timestamp_ms() != 0;
+  });
+}
+
+// Whether the operator has let go of a deleted resource, and a user's own finalizer holds it.
+bool DeletionWaitsForItsUser(const ResourceView& view) {
+  bool has_foreign_finalizer = false;
+  for (const std::string& name : view.meta->finalizers()) {
+    if (name == api::kSchemaFinalizer || name == api::kMigrationFinalizer) return false;
+    has_foreign_finalizer |= name != api::kForegroundFinalizer && name != api::kOrphanFinalizer;
+  }
+  return IsDeleting(view) && has_foreign_finalizer;
+}
+
+std::string WhereItIsStuck(const ResourceView& view) {
+  std::string text = absl::StrCat(api::ShortName(*view.key), " never recovers: it ",
+                                  IsDeleting(view) ? "is being deleted, but " : "",
+                                  "stays in phase ", view.phase->empty() ? "(none)" : *view.phase);
+  if (view.claim != nullptr) absl::StrAppend(&text, " with a claim of type ", view.claim->type());
+  for (const api::Condition& condition : ConditionsOf(view)) {
+    const bool is_true = condition.status() == api::condition_status::kTrue;
+    const std::string& type = condition.type();
+    const bool is_trouble = type == api::condition::kReady
+                                ? !is_true
+                                : is_true && (type == api::condition::kBlocked ||
+                                              type == api::condition::kReconciliationFailed ||
+                                              type == api::condition::kWaitingForLease);
+    if (!is_trouble || condition.message().empty()) continue;
+    absl::StrAppend(&text, " (", condition.reason(), ": ", condition.message(), ")");
+  }
+  return text;
+}
+
+}  // namespace
+
+std::optional<PassRecord> EndState::NextPass(const ResourceView& view) const {
+  const size_t newest = world_.processes.size() - 1;
+  const std::vector<sim::Work>& works = world_.processes[newest].work;
+  for (size_t work = 0; work < works.size(); ++work) {
+    if (works[work].resource == *view.key) return runner_.Record(world_, {newest, work});
+  }
+  return std::nullopt;
+}
+
+bool EndState::NextPassWaits(const ResourceView& view) const {
+  if (NextTimeOf(view) == 0) return false;
+  const std::optional<PassRecord> pass = NextPass(view);
+  if (!pass || !pass->result || pass->result->requeue_after_ms.value_or(0) <= 0) return false;
+  return !pass->trace.writes.Has(Write::kClaimWritten);
+}
+
+bool EndState::WarnsOfObstacleToPass(const ResourceView& view) const {
+  const Obstacles obstacles = ObstaclesToAPass(world_, view);
+  const std::optional<PassRecord> pass = obstacles.empty() ? std::nullopt : NextPass(view);
+  if (!pass || !pass->result) return false;
+  return absl::c_any_of(obstacles, [&](absl::string_view obstacle) {
+    return guarantees::HasWarnedOf(
+        pass->trace, obstacle == kUnnamed ? pass->result->status.message() : obstacle);
+  });
+}
+
+bool EndState::OnlyAPersonSettlesRun(const ResourceView& view) const {
+  const sim::Database* database = DatabaseOfSpec(world_, view);
+  if (database == nullptr) return false;
+  const std::string& opened = view.unresolved->target_identity_digest();
+  const bool can_be_read = opened.empty() || opened == database->identity_digest;
+  const bool reading_settles_it = can_be_read && DatabaseHasRelease(world_, view);
+  if (reading_settles_it) return false;
+  // Without acknowledgments, a person can only complete the run by hand.
+  if (!runner_.concessions().has_acknowledgment) return can_be_read;
+  return actors_.AwaitsAcknowledgment(world_, *view.key);
+}
+
+guarantees::Rest EndState::RestOf(const ResourceView& view) const {
+  guarantees::Rest rest{.is_suspended = IsSuspended(view), .has_message = HasAMessage(view)};
+  if (view.proof != nullptr) {
+    rest.proof_cannot_complete = ProofCannotComplete(world_, view, runner_.concessions());
+    return rest;
+  }
+  rest.policy_forbids_plan = !PlanUidOf(view).empty() &&
+                             !guarantees::NotPermitted(world_, view, /*approved=*/true).empty();
+  rest.realm_refuses_it = IsRefusedByRealm(world_, view);
+  rest.names_obstacle_to_plan = StatusNamesAny(view, ObstaclesToAPlan(world_, view));
+  rest.accepts_an_approval = actors_.AwaitsApproval(world_, *view.key);
+  if (view.unresolved != nullptr) {
+    rest.shows_unresolved_run = StatusNames(view, api::reason::kApplyOutcomeUnknown);
+    rest.only_a_person_settles_run = OnlyAPersonSettlesRun(view);
+  }
+
+  const sim::Content content = ContentOfSpec(world_, view);
+  const sim::Database* database = DatabaseOfSpec(world_, view);
+  rest.artifact_is_unparsable = content.is_unparsable;
+  rest.statement_fails =
+      database != nullptr && sim::HasFailingStatement(view.family, *database, content);
+  rest.shows_the_error =
+      sim::StatusShowsError(*view.object, content.is_unparsable ? sim::kUnparsableMessage
+                                                                : sim::kRejectedStatementMessage);
+  rest.next_pass_waits = rest.shows_the_error && NextPassWaits(view);
+  return rest;
+}
+
+guarantees::Recovery EndState::RecoveryOf(const ResourceView& view) const {
+  const std::string& reference = ArtifactSpecOf(view).oci_ref();
+  guarantees::Recovery facts{
+      .phase = PhaseOf(view),
+      .is_ready = IsTrue(ConditionsOf(view), api::condition::kReady),
+      .is_deleted = IsDeleting(view),
+      .is_idle = IsIdle(view),
+      .has_proof = view.proof != nullptr,
+      .is_unresolved = view.unresolved != nullptr,
+      .has_observed_its_spec = ObservedGenerationOf(view) == view.meta->generation(),
+      .has_current_digest = ResolvedDigestOf(view) == world_.truth.registry->Resolve(reference),
+      .database_has_release = DatabaseHasRelease(world_, view)};
+  if (guarantees::IsInSync(facts)) return facts;
+
+  facts.waits_behind_another_resource = WaitsBehindAnotherResource(world_, view);
+  facts.names_a_lost_pod = StatusNamesAny(view, LostPods(world_));
+  facts.names_obstacle_to_attempt = StatusNamesAny(view, ObstaclesToAnAttempt(world_, view));
+  facts.namespace_waits_for_a_pod = NamespaceWaitsForAPod(world_, view);
+  facts.is_kept_by_others =
+      DeletionWaitsForADependent(world_, view) || DeletionWaitsForItsUser(view);
+  facts.warns_of_obstacle_to_pass = WarnsOfObstacleToPass(view);
+  facts.warnings_are_delivered = sim::DeliversEvents(world_, view.key->namespace_);
+  if (facts.is_idle || RetirementWaitsWithItsProof(world_, view)) facts.rest = RestOf(view);
+  return facts;
+}
+
+engine::StateStatus EndState::Status(const guarantees::Exemption** used) const {
+  engine::StateStatus status = engine::StateStatus::kSettled;
+  const guarantees::Exemption* exemption = nullptr;
+  for (const sim::Entry& entry : world_.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr) continue;
+    const guarantees::Recovery recovery = RecoveryOf(view);
+    if (!guarantees::IsInSync(recovery)) status = engine::StateStatus::kWaiting;
+    if (guarantees::HasRecovered(recovery)) continue;
+    exemption = guarantees::FindExemptionOfHang({world_, view, recovery});
+    if (exemption == nullptr) return engine::StateStatus::kOpen;
+  }
+  if (used != nullptr) *used = exemption;
+  return status;
+}
+
+std::string EndState::DescribeHang() const {
+  for (const sim::Entry& entry : world_.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr) continue;
+    const guarantees::Recovery recovery = RecoveryOf(view);
+    if (guarantees::HasRecovered(recovery)) continue;
+    if (guarantees::FindExemptionOfHang({world_, view, recovery}) != nullptr) continue;
+    return WhereItIsStuck(view);
+  }
+  return "the controllers never become idle";
+}
+
+}  // namespace model

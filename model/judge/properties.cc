@@ -1,0 +1,134 @@
+#include "model/judge/properties.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "model/judge/topics.h"
+#include "model/passes/new_writes.h"
+
+namespace model {
+namespace {
+
+constexpr char kUnitSeparator[] = "\x1f";
+
+}  // namespace
+
+const std::vector<PropertyInfo>& Properties() {
+  static const auto& properties = *new std::vector<PropertyInfo>([] {
+    std::vector<PropertyInfo> all;
+    for (Topic* topic : kTopics) std::ranges::move(topic(), std::back_inserter(all));
+    std::ranges::stable_sort(all, {}, &PropertyInfo::level);
+    return all;
+  }());
+  return properties;
+}
+
+const PropertyInfo& InfoOf(Property property) {
+  return Properties()[static_cast<uint32_t>(property)];
+}
+
+std::optional<Property> PropertyByName(absl::string_view name) {
+  static const auto& by_name = *new auto([] {
+    std::map<absl::string_view, Property> numbers;
+    for (const PropertyInfo& info : Properties()) {
+      const bool is_new = numbers.emplace(info.name, static_cast<Property>(numbers.size())).second;
+      STOPGAP_CHECK(is_new, absl::StrCat("two properties are named ", info.name));
+    }
+    return numbers;
+  }());
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? std::nullopt : std::optional(found->second);
+}
+
+Property PropertyNamed(absl::string_view name) {
+  const std::optional<Property> property = PropertyByName(name);
+  STOPGAP_CHECK(property.has_value(), absl::StrCat("no property is named ", name));
+  return *property;
+}
+
+absl::string_view LevelName(Level level) {
+  switch (level) {
+    case Level::kGuarantee:
+      return "guarantee";
+    case Level::kInvariant:
+      return "invariant";
+    case Level::kConvention:
+      return "convention";
+  }
+  return "";
+}
+
+absl::string_view PropertyKindName(PropertyKind kind) {
+  switch (kind) {
+    case PropertyKind::kStep:
+      return "step";
+    case PropertyKind::kRecovery:
+      return "recovery";
+    case PropertyKind::kComparison:
+      return "comparison";
+    case PropertyKind::kTest:
+      return "test";
+  }
+  return "";
+}
+
+absl::string_view RiskText(Risk risk) {
+  switch (risk) {
+    case Risk::kSqlTwice:
+      return "the same SQL may run twice";
+    case Risk::kTwoAtOnce:
+      return "two executors may work on one database at once";
+    case Risk::kUnauthorized:
+      return "unauthorized SQL may run";
+    case Risk::kHalfApplied:
+      return "a change may be left half applied";
+    case Risk::kForgotten:
+      return "a run's outcome may be lost";
+    case Risk::kMisreported:
+      return "the status may misreport a run";
+    case Risk::kStuck:
+      return "a resource or its realm may be stuck forever";
+    case Risk::kNoPause:
+      return "the manager may retry in a hot loop";
+    case Risk::kMistimed:
+      return "the manager may give up too early or react too late";
+    case Risk::kUnforeseen:
+      return "a crash may leave an undocumented state";
+    case Risk::kUndocumented:
+      return "the operator may break a documented rule";
+    case Risk::kNone:
+      return "";
+  }
+  return "";
+}
+
+std::string Deviation::Encode() const {
+  const std::string lines = absl::StrJoin(sources, " ");
+  return absl::StrJoin({subject, was, edit, lines, declaration, now}, kUnitSeparator);
+}
+
+Deviation Deviation::Decode(absl::string_view text) {
+  const std::vector<std::string> parts = absl::StrSplit(text, absl::MaxSplits(kUnitSeparator, 5));
+  STOPGAP_CHECK(parts.size() == 6, "a convention reports through Findings::Pin");
+  return {.subject = parts[0],
+          .was = parts[1],
+          .now = parts[5],
+          .edit = parts[2],
+          .sources = absl::StrSplit(parts[3], ' ', absl::SkipEmpty()),
+          .declaration = parts[4]};
+}
+
+Deviation DeviationOf(const NewWrite& write) {
+  return {
+      .subject = "a new durable write at " + absl::StrJoin(write.sources, " and "),
+      .was = "",
+      .now = DescribeNewWrite(write),
+      .edit = "model/catalog/declared_writes.cc: add this, then run ./stopgap gate --quick --write",
+      .sources = {write.sources.begin(), write.sources.end()},
+      .declaration = DeclarationOf(write)};
+}
+
+}  // namespace model

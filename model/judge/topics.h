@@ -1,0 +1,63 @@
+// The files that declare properties. Each function returns those of one file.
+
+#ifndef MODEL_JUDGE_TOPICS_H_
+#define MODEL_JUDGE_TOPICS_H_
+
+#include <vector>
+
+#include "model/judge/properties.h"
+
+namespace model {
+
+using Topic = std::vector<PropertyInfo>();
+
+Topic GuaranteedProperties;
+Topic AuthorizationInvariants;
+Topic DispatchInvariants;
+Topic StateInvariants;
+Topic DecisionInvariants;
+Topic LeaseInvariants;
+Topic OutcomeInvariants;
+Topic LifecycleInvariants;
+Topic FailedReleaseInvariants;
+Topic RecordInvariants;
+Topic RotationInvariants;
+Topic RealmInvariants;
+Topic RecoveryInvariants;
+Topic SummaryInvariants;
+Topic RerunInvariants;
+Topic WebhookInvariants;
+Topic JobInvariants;
+Topic PodInvariants;
+Topic ConditionInvariants;
+Topic UnknownOutcomeInvariants;
+Topic WaitInvariants;
+Topic ReadInvariants;
+Topic WriteInvariants;
+Topic VerdictInvariants;
+Topic TelemetryConventions;
+Topic WriteConventions;
+Topic PollConventions;
+namespace sampled {
+Topic SampledProperties;
+}
+
+// Among equally short violations, reports prefer that of the earlier topic.
+inline constexpr Topic* kTopics[] = {GuaranteedProperties,    AuthorizationInvariants,
+                                     DispatchInvariants,      StateInvariants,
+                                     DecisionInvariants,      LeaseInvariants,
+                                     OutcomeInvariants,       LifecycleInvariants,
+                                     FailedReleaseInvariants, RecordInvariants,
+                                     RotationInvariants,      RealmInvariants,
+                                     RecoveryInvariants,      SummaryInvariants,
+                                     RerunInvariants,         WebhookInvariants,
+                                     JobInvariants,           PodInvariants,
+                                     ConditionInvariants,     UnknownOutcomeInvariants,
+                                     WaitInvariants,          ReadInvariants,
+                                     WriteInvariants,         VerdictInvariants,
+                                     TelemetryConventions,    WriteConventions,
+                                     PollConventions,         sampled::SampledProperties};
+
+}  // namespace model
+
+#endif  // MODEL_JUDGE_TOPICS_H_
