@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "reports/report.pb.h"
 
 namespace gate {

@@ -17,7 +17,7 @@
 #include "gate/swarm.h"
 #include "gate/table.h"
 #include "gate/verdict.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "gate/explore.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "reports/report.pb.h"
 
 namespace gate {

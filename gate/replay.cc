@@ -11,7 +11,7 @@
 #include "gate/regressions.h"
 #include "model/catalog/assumptions.h"
 #include "model/judge/properties.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/colour.h"

@@ -18,7 +18,7 @@
 #include "model/guarantees/observe.h"
 #include "model/guarantees/spec.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/workbench.h"
 #include "sim/apiserver/interner.h"
 #include "sim/state/lease_watch.h"
 

@@ -12,7 +12,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "model/judge/checker.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/workbench.h"
 #include "sim/apiserver/interner.h"
 
 namespace model {

@@ -16,7 +16,7 @@
 #include "model/passes/prepare.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include "model/judge/checker.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
-#include "model/search/check.h"
+#include "model/search/workbench.h"
 #include "sim/users/external_edits.h"
 #include "sim/users/users.h"
 

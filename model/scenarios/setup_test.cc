@@ -13,7 +13,7 @@
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/workbench.h"
 
 namespace model {
 namespace {

@@ -16,7 +16,7 @@
 #include "engine/retake.h"
 #include "model/judge/properties.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "sim/state/actor.h"
 #include "sim/users/users.h"
 

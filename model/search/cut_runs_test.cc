@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

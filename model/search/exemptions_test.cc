@@ -11,7 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "base/files.h"
 #include "engine/retake.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

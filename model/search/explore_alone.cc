@@ -10,7 +10,7 @@
 #include "base/command.h"
 #include "base/status_macros.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace {
 

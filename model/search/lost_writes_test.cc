@@ -15,7 +15,7 @@
 #include "lifecycle/api/names.h"
 #include "model/catalog/declared_writes.h"
 #include "model/passes/operator_calls.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

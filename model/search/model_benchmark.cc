@@ -14,7 +14,7 @@
 #include "model/judge/checker.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

@@ -13,7 +13,7 @@
 #include "engine/retake.h"
 #include "engine/schedule.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "model/search/timeline.h"
 
 namespace model {

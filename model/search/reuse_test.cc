@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "model/passes/facts.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 
 namespace model {
 namespace {

@@ -12,6 +12,7 @@
 #include "engine/replay.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/search/explore.h"
 #include "model/search/goal_sequence.h"
 
 namespace model {

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "engine/schedule.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 
 namespace model {
 
@@ -29,7 +29,7 @@ struct Witness {
 // Goals use the syntax of a scenario's `reaches` field. Unless `options` sets the fault
 // bound, it is the scenario's bound times the number of goals.
 // Errors: InvalidArgument for a goal that the scenario's families do not have; otherwise those of
-// Check() in check.h.
+// Check() in explore.h.
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
                                     const std::vector<std::string>& goals);
 
@@ -46,7 +46,7 @@ struct AmbiguousHistories {
 
 // Finds two executions that look the same to a controller but have different true outcomes of a run
 // that is recorded as unknown. They justify the unknown outcome (unknown-outcome-is-justified).
-// Errors: those of Check() in check.h.
+// Errors: those of Check() in explore.h.
 absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& scenario,
                                                           const CheckOptions& options);
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/workbench.h"
 
 namespace model {
 namespace {

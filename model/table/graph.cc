@@ -11,6 +11,7 @@
 #include "engine/explorer.h"
 #include "model/judge/excuses.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/search/explore.h"
 
 namespace model::table {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "engine/run.h"
 #include "engine/schedule.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "model/search/search_observer.h"
 #include "model/table/phrases.h"
 

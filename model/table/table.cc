@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/search/explore.h"
 #include "model/search/witness.h"
 #include "model/table/cells.h"
 

@@ -14,7 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 #include "model/table/graph.h"
 #include "model/table/table.pb.h"
 

@@ -20,7 +20,7 @@
 #include "base/files.h"
 #include "base/hash.h"
 #include "engine/retake.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 #include "operator/conformance/limits.h"
 
 namespace conformance {

@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "model/passes/pass_record.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "sim/apiserver/api_server.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"

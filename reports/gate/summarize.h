@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "model/search/check.h"
+#include "model/search/explore.h"
 #include "reports/report.pb.h"
 #include "reports/result.h"
 

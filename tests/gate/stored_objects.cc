@@ -23,7 +23,7 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
 #include "model/scenarios/scenario.h"
-#include "model/search/check.h"
+#include "model/search/explore.h"
 #include "model/search/system.h"
 
 namespace model {

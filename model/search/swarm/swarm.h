@@ -11,7 +11,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "model/search/check.h"
+#include "model/search/replay.h"
 #include "model/search/walk.h"
 
 namespace model {

@@ -1,0 +1,568 @@
+#include "model/search/replay.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "engine/lasso.h"
+#include "lifecycle/api/json.h"
+#include "model/judge/excuses.h"
+#include "model/passes/facts.h"
+#include "model/search/cut_runs.h"
+#include "model/search/designs.h"
+#include "model/search/lost_writes.h"
+#include "model/search/short_names.h"
+#include "model/search/timeline.h"
+#include "model/search/walk.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// The timeline of a replay and the properties it violates.
+struct ReplayDescription {
+  engine::Timeline timeline;
+  std::vector<Property> violated;  // In order of first occurrence.
+  Deviations deviations;
+  ShortNames names;  // Of all its states. The timeline does not use them yet.
+};
+
+void LearnNames(const engine::Replayed<sim::World>& replayed, ShortNames& names) {
+  if (replayed.start) names.Learn(*replayed.start);
+  for (const auto& step : replayed.steps) {
+    if (step.state) names.Learn(*step.state);
+  }
+}
+
+bool Has(const std::vector<Property>& violated, Property property) {
+  return std::find(violated.begin(), violated.end(), property) != violated.end();
+}
+
+void AddViolated(Property property, std::vector<Property>& violated) {
+  if (!Has(violated, property)) violated.push_back(property);
+}
+
+// Parses the property from a schedule's `violates` field, "unmarked-apply-has-no-job: ...".
+std::optional<Property> ViolatedBy(absl::string_view violates) {
+  return PropertyByName(violates.substr(0, violates.find(':')));
+}
+
+// Adapts the system to start from a given state.
+class FromHere {
+ public:
+  using State = sim::World;
+  using Step = OperatorSystem::Step;
+  FromHere(OperatorSystem& system, const State& start) : system_(system), start_(start) {}
+
+  std::vector<State> Initial() { return {start_}; }
+  engine::Key128 Key(const State& state) { return system_.Key(state); }
+  void Steps(const State& state, std::vector<Step>& steps) { system_.Steps(state, steps); }
+  std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
+  std::string Who(const State& state, const Step& step) { return system_.Who(state, step); }
+  std::string About(const State& state, const Step& step) { return system_.About(state, step); }
+  std::string Describe(const State& state, const Step& step, const State& next) {
+    return system_.Describe(state, step, next);
+  }
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run) {
+    return system_.Execute(state, step, run);
+  }
+  engine::StateStatus Check(const State& state, engine::Visit& visit) {
+    return system_.Check(state, visit);
+  }
+  size_t PropertyCount() { return system_.PropertyCount(); }
+  size_t GoalCount() { return system_.GoalCount(); }
+
+ private:
+  OperatorSystem& system_;
+  const State start_;
+};
+
+// Returns a quiet phase that hangs as a lasso. `moves` are its steps from `from`. The loop is the
+// cycle that leads back to the last state. Without one, it has all steps. A deadlock has no loop.
+engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::World& from,
+                                            const std::vector<Move>& moves, bool is_deadlock) {
+  const std::vector<engine::PathEntry> entries = PathOf(system, from, moves).entries;
+  if (is_deadlock) return {entries, {}, from, from};
+  const auto is_last_state = [&](const engine::PathEntry& entry) {
+    return entry.key == entries.back().key;
+  };
+  const auto begin = std::find_if(entries.begin(), entries.end(), is_last_state);
+  const auto end =
+      begin == entries.end() ? begin : std::find_if(begin + 1, entries.end(), is_last_state);
+  if (end != entries.end()) return {{entries.begin(), begin + 1}, {begin + 1, end + 1}, from, from};
+  return {{}, entries, from, from};
+}
+
+// Only the end of a long quiet phase shows why it hangs. Takes the earlier `moves` from `state`,
+// and removes them. Returns their number.
+size_t SkipToTheHang(OperatorSystem& system, sim::World& state, std::vector<Move>& moves) {
+  constexpr size_t kStepsShown = 80;
+  const size_t skipped = moves.size() - std::min(moves.size(), kStepsShown);
+  WalkCounts counts;
+  Walk walk(system, state, counts, /*faults=*/1);
+  for (size_t at = 0; at < skipped; ++at) walk.Take(moves[at]);
+  state = walk.state();
+  moves.erase(moves.begin(), moves.begin() + skipped);
+  return skipped;
+}
+
+// Returns the steps of a path from `last`, without their violations: a continuation does not know
+// the faults before it. `began_ms` is the time of the initial state.
+engine::Timeline ContinuationOf(OperatorSystem& system, const sim::World& last,
+                                const engine::Path& path, int64_t began_ms, ShortNames& names) {
+  FromHere from(system, last);
+  const engine::Replayed<sim::World> replayed = engine::Replay(from, path);
+  LearnNames(replayed, names);
+  engine::Timeline continuation = TimelineOf(replayed);
+  for (engine::TimelineStep& step : *continuation.mutable_steps()) {
+    step.clear_violations();
+    step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
+  }
+  return continuation;
+}
+
+// Appends a quiet phase that has ended in a violation other than a hang. The recovery is then not
+// known to end, so the replay must not pass.
+void AddFailedRecovery(const engine::Timeline& continuation, const Walk::Failure& failure,
+                       ReplayDescription& description) {
+  auto& steps = *description.timeline.mutable_steps();
+  steps.MergeFrom(continuation.steps());
+  engine::PropertyViolation& violation = *steps.rbegin()->add_violations();
+  violation.set_property(std::string(InfoOf(failure.property).name));
+  violation.set_text(api::WithShortDigests(failure.text));
+  violation.set_event(-1);
+  AddViolated(failure.property, description.violated);
+}
+
+// Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
+void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t began_ms,
+                   ReplayDescription& description) {
+  std::string hang = system.EndStateOf(last).DescribeHang();
+  std::optional<engine::Lasso<sim::World>> lasso;
+  if (system.IsEndless() && !spin) {  // Its future is too large to search.
+    WalkCounts counts;
+    OperatorSystem as_walked = system.ForWalks();
+    Walk walk(as_walked, last, counts, /*faults=*/1);
+    walk.RunQuietPhase();
+    description.deviations.merge(counts.deviations);
+    if (!walk.failure()) return;
+    if (!walk.failure()->is_hang) {
+      const std::vector<Move> moves(walk.moves().begin(),
+                                    walk.moves().begin() + walk.failure()->moves);
+      const engine::Path path = PathOf(system, last, moves);
+      return AddFailedRecovery(ContinuationOf(system, last, path, began_ms, description.names),
+                               *walk.failure(), description);
+    }
+    hang = walk.failure()->text;
+    std::vector<Move> moves = walk.moves();
+    const size_t skipped = SkipToTheHang(system, last, moves);
+    description.timeline.mutable_cycle()->set_steps_skipped(static_cast<int32_t>(skipped));
+    lasso = LassoOfQuietPhase(system, last, moves, walk.failure()->is_deadlock);
+  } else {
+    lasso = engine::FindLasso(system, last,
+                              spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
+  }
+  if (!lasso) return;
+  const Property property = PropertyNamed(spin ? kNoSpin : kRecoveryEnds);
+  engine::Cycle& cycle = *description.timeline.mutable_cycle();
+  cycle.set_property(std::string(InfoOf(property).name));
+  cycle.set_text(api::WithShortDigests(hang));
+  engine::Path on;
+  on.entries = lasso->stem;
+  on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
+  const engine::Timeline continuation =
+      ContinuationOf(system, last, on, began_ms, description.names);
+  for (int at = 0; at < continuation.steps_size(); ++at) {
+    const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
+    *(in_stem ? cycle.add_stem() : cycle.add_loop()) = continuation.steps(at);
+  }
+  for (const std::string& line : NewIn(lasso->ends, lasso->begins)) cycle.add_leaves(line);
+  AddViolated(property, description.violated);
+}
+
+// Returns the entry's pass with its faults, or nullopt if it is another step or has none.
+std::optional<Move> FaultedPassOf(OperatorSystem& system, const sim::World& state,
+                                  const engine::PathEntry& entry) {
+  if (entry.choices.empty() && entry.crash_point.ordinal == 0) return std::nullopt;
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(state, steps);
+  for (const OperatorSystem::Step& step : steps) {
+    if (!step.pass || system.Label(state, step) != entry.step) continue;
+    Move move = {.step = step, .crash_point = entry.crash_point.ordinal};
+    for (const engine::Choice& choice : entry.choices)
+      move.picks.push_back({choice.point, choice.picked});
+    return move;
+  }
+  return std::nullopt;
+}
+
+// Adds a violation to the first step whose fault loses a write.
+void DescribeLostWrite(OperatorSystem& system, const engine::Replayed<sim::World>& replayed,
+                       ReplayDescription& description) {
+  if (!system.MayCompareEnds() || !replayed.start) return;
+  LostWrites lost_writes(system);
+  for (size_t at = 0; at < replayed.steps.size(); ++at) {
+    const sim::World& before = at == 0 ? *replayed.start : *replayed.steps[at - 1].state;
+    const std::optional<Move> move = FaultedPassOf(system, before, replayed.steps[at].entry);
+    if (!move) continue;
+    const EndComparison comparison = lost_writes.Compare(before, *move);
+    if (comparison.kind != EndComparison::Kind::kLost) continue;
+    engine::TimelineStep& step = *description.timeline.mutable_steps(static_cast<int>(at));
+    engine::PropertyViolation& violation = *step.add_violations();
+    violation.set_property(kStopLosesNoWrite);
+    violation.set_text(comparison.text);
+    violation.set_event(step.events_size() - 1);
+    if (comparison.write) *violation.mutable_lost_write() = *comparison.write;
+    return AddViolated(PropertyNamed(kStopLosesNoWrite), description.violated);
+  }
+}
+
+// The check of a state includes the passes that would follow a restart. Marks their violations, and
+// keeps those passes at the step where each property first fails.
+void MarkViolationsAfterRestart(OperatorSystem& system,
+                                const engine::Replayed<sim::World>& replayed,
+                                engine::Timeline& timeline) {
+  std::map<std::string, bool> is_after_restart;  // By property.
+  for (int at = 0; at < timeline.steps_size(); ++at) {
+    engine::TimelineStep& step = *timeline.mutable_steps(at);
+    std::optional<std::vector<engine::NextPass>> passes;
+    for (engine::PropertyViolation& violation : *step.mutable_violations()) {
+      if (violation.event() >= 0 || !replayed.steps[at].state) continue;
+      const auto [known, is_first] = is_after_restart.emplace(violation.property(), false);
+      if (is_first) {
+        if (!passes) passes = system.DescribeProbe(*replayed.steps[at].state);
+        known->second = absl::c_any_of(*passes, [&](const engine::NextPass& pass) {
+          return absl::c_any_of(pass.violations(), [&](const engine::PropertyViolation& one) {
+            return one.property() == violation.property();
+          });
+        });
+        if (known->second) step.mutable_next()->Assign(passes->begin(), passes->end());
+      }
+      violation.set_after_restart(known->second);
+    }
+  }
+}
+
+// Shared by `gate` and `replay`, so that both describe a path identically.
+ReplayDescription DescribeReplay(OperatorSystem& system,
+                                 const engine::Replayed<sim::World>& replayed,
+                                 absl::string_view violates) {
+  ReplayDescription description;
+  description.timeline = TimelineOf(replayed);
+  LearnNames(replayed, description.names);
+  MarkViolationsAfterRestart(system, replayed, description.timeline);
+  const auto add = [&](const std::vector<engine::Finding>& findings) {
+    for (const engine::Finding& finding : findings) {
+      const auto property = static_cast<Property>(finding.property);
+      if (LevelOf(property) == Level::kConvention) {
+        description.deviations.emplace(property, Deviation::Decode(finding.text));
+      } else {
+        AddViolated(property, description.violated);
+      }
+    }
+  };
+  add(replayed.start_findings);
+  for (const auto& step : replayed.steps) {
+    add(step.findings);
+    add(step.state_findings);
+  }
+  const bool in_last_state =
+      !ViolationsOf(
+           replayed.steps.empty() ? replayed.start_findings : replayed.steps.back().state_findings,
+           /*of_state=*/true)
+           .empty();
+  if (in_last_state && replayed.last() != nullptr) {
+    for (engine::NextPass& pass : system.DescribeProbe(*replayed.last())) {
+      *description.timeline.add_next() = std::move(pass);
+    }
+  }
+  const std::optional<Property> claimed = ViolatedBy(violates);
+  // Another violation usually loses writes too.
+  if (description.violated.empty() && (!claimed || claimed == PropertyNamed(kStopLosesNoWrite)))
+    DescribeLostWrite(system, replayed, description);
+  if (!claimed || Has(description.violated, *claimed) || replayed.last() == nullptr)
+    return description;
+  const sim::World& last = *replayed.last();
+  const int64_t began_ms = replayed.start->now_ms;
+  if (claimed == PropertyNamed(kStopLosesNoWrite)) return description;
+  if (system.IsCut(last)) {
+    OperatorSystem beyond = system.Endless().ForWalks();
+    DescribeLasso(beyond, StartOfQuietPhase(last), /*spin=*/false, began_ms, description);
+  } else if (InfoOf(*claimed).kind == PropertyKind::kRecovery) {
+    DescribeLasso(system, last, *claimed == PropertyNamed(kNoSpin), began_ms, description);
+  }
+  return description;
+}
+
+// Collects the state at every crash point of a step.
+class AllCrashPoints final : public engine::CrashSink<sim::World> {
+ public:
+  bool Take(const engine::CrashOffer<sim::World>& offer) override {
+    states.emplace_back(offer.label(), offer.make());
+    return false;
+  }
+  std::vector<std::pair<std::string, sim::World>> states;
+};
+
+// Adds the passes that would follow a crash at each write of this step.
+void AddAlternativeStops(OperatorSystem& system, const sim::World& state,
+                         const engine::PathEntry& entry, engine::TimelineStep& description) {
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(state, steps);
+  for (const OperatorSystem::Step& step : steps) {
+    if (!step.pass || system.Label(state, step) != entry.step) continue;
+    engine::FindingList ignored;
+    AllCrashPoints crash_points;
+    engine::StepRun<sim::World> run(ignored, crash_points);
+    engine::Picks picks;
+    for (const engine::Choice& choice : entry.choices)
+      picks.push_back({choice.point, choice.picked});
+    run.Start({.picks = picks, .faults = 0, .describing = true});
+    system.Execute(state, step, run);
+    for (const auto& [label, crash_point] : crash_points.states) {
+      engine::OtherStop* stop = description.add_stops();
+      stop->set_when(DescribeMoment(label, /*events=*/{}));
+      stop->set_taken(description.stops_size() == static_cast<int>(entry.crash_point.ordinal));
+      for (engine::NextPass& pass : system.DescribeProbe(crash_point))
+        *stop->add_next() = std::move(pass);
+    }
+  }
+}
+
+// Fills the fields of each step that only detailed replays show.
+void AddDetails(OperatorSystem& system, const engine::Replayed<sim::World>& replayed,
+                engine::Timeline& timeline) {
+  const sim::World* before = replayed.start ? &*replayed.start : nullptr;
+  for (size_t at = 0; at < replayed.steps.size(); ++at) {
+    const auto& step = replayed.steps[at];
+    if (before == nullptr || !step.state) return;
+    engine::TimelineStep& description = *timeline.mutable_steps(static_cast<int>(at));
+    for (std::string& line : ChangedObjects(*before, *step.state)) {
+      description.add_objects(std::move(line));
+    }
+    description.clear_next();
+    for (engine::NextPass& pass : system.DescribeProbe(*step.state))
+      *description.add_next() = std::move(pass);
+    AddAlternativeStops(system, *before, step.entry, description);
+    before = &*step.state;
+  }
+}
+
+}  // namespace
+
+engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options,
+                          const engine::Path& path, const engine::Replayed<sim::World>& replayed,
+                          std::string violates) {
+  engine::Schedule schedule;
+  schedule.scenario = scenario.path;
+  schedule.scenario_sha256 = scenario.sha256;
+  schedule.scenario_lines = scenario.lines;
+  schedule.design = options.design.name;
+  if (options.exact) schedule.options.emplace_back("exact", "true");
+  schedule.violates = std::move(violates);
+  schedule.path = path;
+  for (const auto& step : replayed.steps) schedule.parts.push_back(step.parts);
+  return schedule;
+}
+
+namespace {
+
+// Returns the last step's first violation of `property`, or null.
+const engine::PropertyViolation* ViolationAtTheEnd(const engine::Timeline& timeline,
+                                                   Property property) {
+  if (timeline.steps().empty()) return nullptr;
+  for (const engine::PropertyViolation& violation : timeline.steps().rbegin()->violations()) {
+    if (violation.property() == InfoOf(property).name) return &violation;
+  }
+  return nullptr;
+}
+
+// The search tries a restart in every state, so it meets most bugs first in a restarted manager.
+// Returns `path`, which ends in `last`, with a pass of the running manager that violates `property`
+// too. Returns nullopt if there is no such pass.
+std::optional<engine::Path> WithoutTheRestart(OperatorSystem& system, const engine::Path& path,
+                                              const sim::World& last, Property property) {
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(last, steps);
+  for (const OperatorSystem::Step& step : steps) {
+    if (!step.pass) continue;
+    engine::Path longer = path;
+    longer.entries.push_back(PathOf(system, last, {{.step = step}}).entries.front());
+    const engine::Timeline timeline = TimelineOf(engine::Replay(system, longer));
+    const engine::PropertyViolation* violation = ViolationAtTheEnd(timeline, property);
+    const bool is_in_the_pass = violation != nullptr && violation->event() >= 0;
+    if (is_in_the_pass) return longer;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
+                 OperatorSystem& system, const engine::Path& path, Violation& violation) {
+  const std::string violates = absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
+  const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
+  ReplayDescription description = DescribeReplay(system, replayed, violates);
+  const auto* shown = ViolationAtTheEnd(description.timeline, violation.property);
+  if (shown != nullptr && shown->after_restart()) {
+    if (const auto longer = WithoutTheRestart(system, path, *replayed.last(), violation.property))
+      return AddSchedule(scenario, options, system, *longer, violation);
+  }
+  description.names.Shorten(description.timeline);
+  violation.timeline = std::move(description.timeline);
+  violation.text = description.names.Shorten(violation.text);
+  violation.schedule = Recorded(scenario, options, path, replayed, violates);
+}
+
+namespace {
+
+std::string At(const engine::ScheduleFile& file, size_t line, absl::string_view text) {
+  return absl::StrCat(file.file, ":", line, ": ", text);
+}
+
+}  // namespace
+
+absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file) {
+  CheckOptions options;
+  const engine::Schedule& schedule = file.schedule;
+  absl::StatusOr<lifecycle::dispatch::Design> design =
+      lifecycle::dispatch::DesignByName(schedule.design);
+  if (!design.ok()) {
+    return absl::InvalidArgumentError(At(file, file.design_line, design.status().message()));
+  }
+  options.design = *std::move(design);
+  options.follow_replanning = true;
+  for (const engine::PathEntry& entry : schedule.path.entries)
+    options.replayed_steps.push_back(entry.step);
+  for (size_t i = 0; i < schedule.options.size(); ++i) {
+    const auto& [name, value] = schedule.options[i];
+    if (name != "exact" || (value != "true" && value != "false")) {
+      return file.Expected(file.option_lines[i],
+                           absl::StrCat("option exact=true, got ", name, "=", value));
+    }
+    options.exact = value == "true";
+  }
+  if (!schedule.violates.empty() && !ViolatedBy(schedule.violates)) {
+    return file.Expected(
+        file.violates_line,
+        absl::StrCat("a property and a message, such as \"unmarked-apply-has-no-job: ...\", got \"",
+                     schedule.violates, "\""));
+  }
+  return options;
+}
+
+namespace {
+
+// The result of replaying as much of a path as matches. Changed choices or crash points in the last
+// step are not a divergence, because a fix is expected to change that step.
+struct Followed {
+  engine::Replayed<sim::World> replayed;
+  std::optional<engine::Divergence> divergence;
+};
+
+Followed Follow(OperatorSystem& system, const engine::Path& path,
+                std::optional<size_t> entries_max) {
+  engine::ReplayOptions options;
+  if (entries_max) options.entries_max = *entries_max;
+  Followed followed{engine::Replay(system, path, options), std::nullopt};
+  followed.divergence = followed.replayed.divergence;
+  if (!followed.divergence) return followed;
+  if (followed.divergence->entry + 1 == path.entries.size()) {
+    engine::Path plain = path;
+    engine::PathEntry& last = plain.entries.back();
+    last.choices.clear();
+    last.crash_point = {};
+    engine::Replayed<sim::World> again = engine::Replay(system, plain, options);
+    if (!again.divergence) return {std::move(again), std::nullopt};
+  }
+  options.skip_misfits = true;
+  followed.replayed = engine::Replay(system, path, options);
+  return followed;
+}
+
+// Adds a violation to the step that opens each hole among `opened`. Returns whether there is one.
+bool AddHoles(const engine::Replayed<sim::World>& replayed, const std::vector<KnownWindow>& opened,
+              engine::Timeline& timeline) {
+  bool has_hole = false;
+  for (const KnownWindow window : opened) {
+    if (!InfoOf(window).is_hole) continue;
+    has_hole = true;
+    const auto step = absl::c_find_if(replayed.steps, [&](const auto& one) {
+      return absl::c_linear_search(one.goals, GoalOf(window));
+    });
+    engine::PropertyViolation& violation =
+        *timeline.mutable_steps(static_cast<int>(step - replayed.steps.begin()))->add_violations();
+    violation.set_property(std::string(guarantees::GuaranteeBrokenBy(window)));
+    violation.set_text("this opens a known hole");
+    violation.set_event(-1);
+  }
+  return has_hole;
+}
+
+}  // namespace
+
+absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
+                                            const engine::ScheduleFile& file,
+                                            const ReplayRequest& request) {
+  const engine::Schedule& schedule = file.schedule;
+  ASSIGN_OR_RETURN(CheckOptions options, OptionsOf(file));
+  options.caches = request.caches != nullptr ? request.caches : MakeCaches();
+  VerifyEveryPass(*options.caches);
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
+  OperatorSystem& system = bench->system();
+  if (const size_t count = system.Initial().size(); schedule.path.initial >= count) {
+    return file.Expected(file.initial_line, absl::StrCat("initial from 0 to ", count - 1, ", got ",
+                                                         schedule.path.initial));
+  }
+
+  ReplayResult result;
+  if (auto change = engine::ScenarioChange(schedule, scenario.sha256)) {
+    result.warnings.push_back(At(file, file.scenario_line, *change));
+  }
+  const Followed followed = Follow(system, schedule.path, request.step);
+  const engine::Replayed<sim::World>& replayed = followed.replayed;
+  const bool whole = !request.step || *request.step >= schedule.path.entries.size();
+  ReplayDescription description = DescribeReplay(system, replayed, whole ? schedule.violates : "");
+  if (request.detailed) AddDetails(system, replayed, description.timeline);
+  description.names.Shorten(description.timeline);
+  result.timeline = std::move(description.timeline);
+  result.violated = std::move(description.violated);
+  result.deviations = std::move(description.deviations);
+  result.known_windows = WindowsOpenedBy(replayed);
+  const bool has_hole = AddHoles(replayed, result.known_windows, result.timeline);
+  for (const Excuse& excuse : Excuses()) {
+    const auto has_it = [&](const auto& step) {
+      return absl::c_linear_search(step.goals, GoalOf(excuse));
+    };
+    const auto first = absl::c_find_if(replayed.steps, has_it);
+    if (first != replayed.steps.end())
+      result.excused.emplace_back(excuse, first - replayed.steps.begin());
+  }
+  result.claimed = ViolatedBy(schedule.violates);
+  result.divergence = followed.divergence;
+  if (replayed.last() != nullptr) result.end_state = EndFacts(*replayed.start, *replayed.last());
+  result.recorded = Recorded(scenario, options, replayed.path(), replayed, schedule.violates);
+  const bool shows =
+      result.claimed ? Has(result.violated, *result.claimed) : !result.violated.empty();
+  if (shows || ((has_hole || !result.violated.empty()) && !result.divergence)) {
+    result.outcome = ReplayResult::Outcome::kViolated;
+  } else if (result.divergence) {
+    result.outcome = ReplayResult::Outcome::kDiverged;
+  }
+  if (const std::optional<size_t> other = replayed.first_other_key;
+      other && request.compares_states && !followed.divergence && *other < replayed.steps.size()) {
+    result.warnings.push_back(
+        At(file, file.entry_lines[*other],
+           absl::StrCat("entry ", *other, " leads to a different state than recorded: ",
+                        engine::replay_diff::PartsDiffer(schedule.parts[*other],
+                                                         replayed.steps[*other].parts))));
+  }
+  if (request.step && replayed.last() != nullptr) result.view = DescribeView(*replayed.last());
+  return result;
+}
+
+}  // namespace model

@@ -1,0 +1,88 @@
+// Records a path of the search as a schedule, and replays a schedule on the current code.
+//
+// See: docs/gate/reports.md#replay.
+
+#ifndef MODEL_SEARCH_REPLAY_H_
+#define MODEL_SEARCH_REPLAY_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/replay.h"
+#include "engine/schedule.h"
+#include "engine/timeline.pb.h"
+#include "model/judge/excuses.h"
+#include "model/search/workbench.h"
+
+namespace model {
+
+// A violated property and the shortest schedule that reproduces it.
+struct Violation {
+  Property property{};
+  std::string text;
+  uint32_t faults = 0;
+  engine::Schedule schedule;
+  engine::Timeline timeline;
+};
+
+// Builds the schedule for `path` and its replay. `violates` is "PROPERTY: message" or empty.
+engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options,
+                          const engine::Path& path, const engine::Replayed<sim::World>& replayed,
+                          std::string violates);
+
+// Replays `path`, which leads to `violation`, and fills in its schedule and timeline. Gives its
+// text the timeline's short names. If a restarted manager commits the violation and the running one
+// does too, the schedule ends with that pass.
+void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
+                 OperatorSystem& system, const engine::Path& path, Violation& violation);
+
+// Returns the options with which a schedule was recorded. Errors: InvalidArgument, "file:line:
+// expected ...", for an unknown design, option or property.
+absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file);
+
+// The result of replaying a schedule against the current code.
+struct ReplayResult {
+  // Whether the schedule still reproduces a violation.
+  enum class Outcome {
+    kViolated,  // A property is violated, perhaps by a known hole.
+    kHolds,     // No property is violated, not even the recorded one.
+    kDiverged,  // The code no longer follows the schedule, so the replay is inconclusive.
+  };
+  Outcome outcome = Outcome::kHolds;
+  std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario or state.
+  engine::Timeline timeline;
+  std::optional<engine::Divergence> divergence;  // The first entry that did not match.
+  std::optional<Property> claimed;               // The property in the schedule's `violates` field.
+  std::vector<Property> violated;                // In order of first occurrence.
+  Deviations deviations;                         // They do not affect the outcome.
+  std::vector<KnownWindow> known_windows;        // Those that the run opens.
+  // Each with the first step that has it, in the order of Excuses().
+  std::vector<std::pair<Excuse, size_t>> excused;
+  std::vector<engine::Fact> end_state;  // See EndFacts().
+  std::vector<std::string> view;        // The final objects, if ReplayRequest::step is set.
+  engine::Schedule recorded;            // The schedule re-recorded, without mismatched entries.
+};
+struct ReplayRequest {
+  std::optional<size_t> step;  // Stop after this many entries and dump the objects.
+  // Add to each step the changed objects and the passes that would follow a restart after the step
+  // or at each of its writes.
+  bool detailed = false;
+  bool compares_states = true;  // Warn of the first state that differs from the recorded one.
+  // Shared with other replays of the same design and options. If null, the replay has its own.
+  std::shared_ptr<Caches> caches = nullptr;
+};
+// Replays `file` on `scenario`, the current version of the scenario that it names. Errors:
+// InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial
+// state; otherwise as Workbench::Make.
+absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
+                                            const engine::ScheduleFile& file,
+                                            const ReplayRequest& request);
+
+}  // namespace model
+
+#endif  // MODEL_SEARCH_REPLAY_H_
