@@ -36,8 +36,8 @@ ALLOWED_INCLUDES = {
     "tests/gate": ("model", "engine", "sim", "lifecycle"),
     "cli": ("cli", "reports", "engine"),
     "cli/fuzz": ("engine", "model", "reports", "try"),
-    "cli/gate": ("cli", "gate", "reports", "engine"),
-    "cli/live": ("cli", "operator/conformance"),
+    "gate/cli": ("cli", "gate", "reports", "engine"),
+    "cli/live": ("cli", "gate/cli", "operator/conformance"),
     "cli/try": ("cli", "try", "reports", "engine"),
 }
 # The code that the gate's results depend on, which must be deterministic and silent.

@@ -36,7 +36,7 @@ import vocabulary
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"
-GATE = "//cli/gate:stopgap-gate"
+GATE = "//gate/cli:stopgap-gate"
 # Time limits per search and per process, because a mutant may make either endless.
 SECONDS_MAX = 60
 PROCESS_SECONDS_MAX = 300

@@ -4,7 +4,7 @@
 #include "base/command.h"
 #include "base/status_macros.h"
 #include "cli/commands.h"
-#include "cli/gate/commands.h"
+#include "gate/cli/commands.h"
 #include "operator/conformance/command.h"
 
 namespace cli {

@@ -38,7 +38,7 @@ def test_the_first_hole_kills_a_migration_halfway(stopgap):
 
 
 def test_bazel_runs_the_gate_in_the_callers_directory(gate_program, directory):
-    subprocess.run([TREE / "cli/gate/bazel_run.sh", "schema-always", "--quick", "--json=result"],
+    subprocess.run([TREE / "gate/cli/bazel_run.sh", "schema-always", "--quick", "--json=result"],
                    env={"BUILD_WORKSPACE_DIRECTORY": TREE,
                         "BUILD_WORKING_DIRECTORY": directory},
                    cwd=pathlib.Path(gate_program).parents[2], stdout=subprocess.DEVNULL, check=True)

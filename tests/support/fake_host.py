@@ -23,7 +23,7 @@ mkdir -p "$bin/sim/apiserver/recording"
 printf '#!/bin/bash\\ncat "$1"\\nexit 1\\n' >"$bin/sim/apiserver/recording/api_recording"
 chmod 755 "$bin/sim/apiserver/recording/api_recording"
 for target in "$@"; do
-  [[ $target == //cli* || $target == //try* ]] || continue
+  [[ $target == //cli* || $target == //gate* || $target == //try* ]] || continue
   program=$bin${target/://}
   mkdir -p "${program%/*}"
   rm -f "$program"

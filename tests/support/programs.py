@@ -12,13 +12,13 @@ from support import TREE
 # Each name is a fixture with the path of that program. tools/test builds those that are used.
 TARGETS = {
     "stopgap_program": "//cli:stopgap",
-    "gate_program": "//cli/gate:stopgap-gate",
+    "gate_program": "//gate/cli:stopgap-gate",
     "try_program": "//cli/try:stopgap-try",
     "live_program": "//cli/live:stopgap-live",
     "tracer": "//try/tracer:tracer",
     "fake_sandbox": "//try/testing:fake_sandbox",
     "static_stopgap": "//cli:stopgap_anywhere",
-    "static_gate": "//cli/gate:stopgap-gate_anywhere",
+    "static_gate": "//gate/cli:stopgap-gate_anywhere",
     "static_try": "//cli/try:stopgap-try_anywhere",
     "static_tracer": "//try/tracer:tracer_anywhere",
     "stored_objects": "//tests/gate:stored_objects",

@@ -109,7 +109,7 @@ class TestCounts:
         pytest.param("def test_new(gate_program): pass", id="unbuilt"),
         pytest.param("@pytest.mark.quick\n@pytest.mark.nightly\ndef test_new(): pass", id="tiers")])
     def test_a_python_test_that_does_not_pass_is_a_failure(self, host, text):
-        host.write("clone/bazel-bin/cli/gate/stopgap-gate", "of an earlier build")
+        host.write("clone/bazel-bin/gate/cli/stopgap-gate", "of an earlier build")
         add_tests(host, text)
         code, line = ending(run_tests(host, "test_new", "Ticks"))
         assert code == 1 and re.fullmatch("[01] passed, [12] failed", line)

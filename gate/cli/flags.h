@@ -1,7 +1,7 @@
 // The command line of stopgap-gate, the model checker's program.
 
-#ifndef CLI_GATE_FLAGS_H_
-#define CLI_GATE_FLAGS_H_
+#ifndef GATE_CLI_FLAGS_H_
+#define GATE_CLI_FLAGS_H_
 
 #include <string>
 #include <variant>
@@ -21,4 +21,4 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 
 }  // namespace cli::gate_program
 
-#endif  // CLI_GATE_FLAGS_H_
+#endif  // GATE_CLI_FLAGS_H_

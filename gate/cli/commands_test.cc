@@ -1,5 +1,5 @@
 // End-to-end tests of the commands, run in-process through RunCommand.
-#include "cli/gate/commands.h"
+#include "gate/cli/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

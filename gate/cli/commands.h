@@ -1,7 +1,7 @@
 // Runs the commands of stopgap-gate, the model checker's program.
 
-#ifndef CLI_GATE_COMMANDS_H_
-#define CLI_GATE_COMMANDS_H_
+#ifndef GATE_CLI_COMMANDS_H_
+#define GATE_CLI_COMMANDS_H_
 
 #include <string>
 #include <vector>
@@ -21,4 +21,4 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay&
 
 }  // namespace cli::gate_program
 
-#endif  // CLI_GATE_COMMANDS_H_
+#endif  // GATE_CLI_COMMANDS_H_

@@ -1,6 +1,6 @@
 // Tests of command-line parsing and help.
 
-#include "cli/gate/flags.h"
+#include "gate/cli/flags.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,11 +1,11 @@
-#include "cli/gate/commands.h"
+#include "gate/cli/commands.h"
 
 #include <utility>
 #include <variant>
 
 #include "base/command.h"
 #include "base/status_macros.h"
-#include "cli/gate/flags.h"
+#include "gate/cli/flags.h"
 #include "gate/explain.h"
 #include "gate/finish.h"
 #include "gate/gate.h"

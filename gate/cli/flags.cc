@@ -1,4 +1,4 @@
-#include "cli/gate/flags.h"
+#include "gate/cli/flags.h"
 
 #include <limits>
 
