@@ -691,7 +691,7 @@ TEST_F(FinalizerVerdictTest, AMigrationsUnresolvedRunIsAnnounced) {
 
 // A Job of the real builder, which matches its claim.
 TEST(VerdictOfARunTest, AJobThatWasReadBackAndMatchesIsRecorded) {
-  const auto scenario = LoadScenario("scenarios/migration/migration-always.textproto");
+  const auto scenario = LoadScenario("scenarios/dispatch/migration-always.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, {});
   ASSERT_TRUE(bench.ok()) << bench.status();

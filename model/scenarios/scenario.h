@@ -19,7 +19,7 @@ class Scenario;
 
 struct LoadedScenario {
   std::string name;    // The file name without directory or extension.
-  std::string path;    // For reports: scenarios/schema/NAME.textproto.
+  std::string path;    // For reports: scenarios/dispatch/NAME.textproto.
   std::string sha256;  // SHA-256 of the file, in hex.
   std::shared_ptr<const Scenario> scenario;
   std::vector<std::string> lines = {};  // The text of a scenario that has no file.

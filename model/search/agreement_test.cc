@@ -71,7 +71,7 @@ TEST_P(AgreementTest, ReplayFindsNoViolationThatTheSearchMissed) {
 // Pauses a pass before each call and deletes the approval it spent. The webhook then rejects the
 // Job. This is not a disagreement, because the manager acted on the earlier state.
 TEST(ApprovalRaceTest, DeletingTheApprovalDuringAPassViolatesNothing) {
-  const auto scenario = LoadScenario("scenarios/schema/schema-approved.textproto");
+  const auto scenario = LoadScenario("scenarios/approval/schema-approved.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();

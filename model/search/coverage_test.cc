@@ -123,7 +123,7 @@ TEST_P(CoverageTest, AFamilysPassesFollowItsOwnRulesAndWriteItsOwnRecords) {
 }
 
 TEST(ScenarioTargetsTest, ReportsUnreachedRulesAndWrites) {
-  LoadedScenario loaded = *LoadScenario("scenarios/schema/schema-always.textproto");
+  LoadedScenario loaded = *LoadScenario("scenarios/dispatch/schema-always.textproto");
   auto scenario = std::make_shared<Scenario>(*loaded.scenario);
   scenario->clear_rules();
   scenario->clear_writes();
@@ -158,7 +158,7 @@ TEST(CoverageExchangeTest, WithTheJournalOffAViolationIsFoundOnTheSameSchedule) 
     options.faults_max = 1;
     options.journal = journal;
     options.design = *DesignWithExchange("mark,create");
-    return *Check(*LoadScenario("scenarios/schema/schema-always.textproto"), options);
+    return *Check(*LoadScenario("scenarios/dispatch/schema-always.textproto"), options);
   };
   const CheckResult journaled = explored(true);
   EXPECT_FALSE(journaled.violations.empty());

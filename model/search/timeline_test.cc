@@ -29,7 +29,7 @@ TEST(FactsTest, ListsChangedAndRemovedFacts) {
 }
 
 TEST(TimelineTest, RecordsActorsFaultsAndStateChanges) {
-  const auto scenario = LoadScenario("scenarios/schema/schema-always.textproto");
+  const auto scenario = LoadScenario("scenarios/dispatch/schema-always.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();

@@ -116,7 +116,7 @@ def test_a_lost_status_excuses_neither_claim_nor_record(gate):
 
 
 def test_a_terminating_namespace_hides_a_request_for_help(gate):
-    original = TREE / "scenarios/migration/migration-unknown-claim-dispatched.textproto"
+    original = TREE / "scenarios/upgrade/migration-unknown-claim-dispatched.textproto"
     (gate.directory / "own.textproto").write_text(
         original.read_text() + 'person { what: "delete-namespace" }')
     gate.run(0, "witness", "own.textproto",
@@ -161,7 +161,7 @@ def test_each_has_a_replayable_counterexample(gate, name, properties):
 
 def test_a_counterexample_of_a_users_own_file_replays(gate):
     own = gate.directory / "own.textproto"
-    original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
+    original = TREE / "scenarios/deletion/migration-deletion-forced.textproto"
     own.write_text(original.read_text())
     gate.run(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json",
              "--stop-at=no-run-is-forgotten")

@@ -58,7 +58,7 @@ def test_the_verdict_counts_the_scripts_of_other_designs(gate):
 def test_a_limit_that_is_not_reached_changes_nothing(gate):
     (gate.directory / "docs").symlink_to(TREE / "docs")
     (gate.directory / "scenarios").mkdir()
-    shutil.copy(TREE / "scenarios/schema/schema-always.textproto", gate.directory / "scenarios")
+    shutil.copy(TREE / "scenarios/dispatch/schema-always.textproto", gate.directory / "scenarios")
     printed = gate.report(1, "gate", gate.directory)
     assert "UNREACHED" in printed
     assert re.search(r"^VACUOUS: and \d+ more", printed, re.MULTILINE), printed

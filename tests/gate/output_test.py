@@ -16,9 +16,9 @@ from support.programs import comparable
 def small_checkout(gate):
     """Makes the directory a checkout with one regression, so that a whole gate is quick."""
     (gate.directory / "docs").symlink_to(TREE / "docs")
-    for name in ("schema/schema-always.textproto", "migration/migration-always.textproto",
+    for name in ("dispatch/schema-always.textproto", "dispatch/migration-always.textproto",
                  "regressions/lease-for-a-retired-claim.schedule"):
-        (gate.directory / "scenarios" / name).parent.mkdir(parents=True)
+        (gate.directory / "scenarios" / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(TREE / "scenarios" / name, gate.directory / "scenarios" / name)
 
 
@@ -66,11 +66,10 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
 
 
 def test_every_report_lists_what_was_not_checked(gate):
-    shutil.copy(next(TREE.glob("scenarios/*/schema-never.textproto")), gate.directory / "scenarios")
     printed = gate.report(0, "gate --quick --verbose --json json --html html", gate.directory)
     files = [(gate.directory / name).read_text() for name in ("json", "html")]
     for report in (" ".join(printed.split()), *files):
-        assert re.search(r"in \d scenarios? unless the write is new", report), report
+        assert "in 2 scenarios unless the write is new" in report
         assert "limit: RBAC is not checked" in report
 
 
@@ -161,7 +160,7 @@ def test_a_failed_regression_is_reported_like_any_violation(gate):
 
 def add_script(gate, script):
     """Adds a what-if script to the scenario schema-always of the small checkout."""
-    scenario = gate.directory / "scenarios/schema/schema-always.textproto"
+    scenario = gate.directory / "scenarios/dispatch/schema-always.textproto"
     scenario.chmod(0o644)
     with scenario.open("a") as file:
         file.write('what_if { rule: "create-the-job" before: "job-created Apply" '
@@ -174,7 +173,7 @@ def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
                           gate.directory)
     assert printed.count("CHANGED") == 1, printed
     assert "VIOLAT" not in printed
-    for line in ("was +7", "now +2", "edit scenarios/schema/schema-always.textproto",
+    for line in ("was +7", "now +2", "edit scenarios/dispatch/schema-always.textproto",
                  "verdict: changed", "holds +no SQL is applied twice", "1 regression test",
                  "searched: +2 scenarios.* up to 2 faults"):
         assert re.search(line, printed)

@@ -57,7 +57,7 @@ bool IsDetail(const std::string& path, const std::string& expected, const std::s
 // Where a script is declared.
 struct ScriptPlace {
   std::string rule;
-  std::string source;  // "scenarios/schema/a.textproto:12".
+  std::string source;  // "scenarios/dispatch/a.textproto:12".
 };
 
 class Script {
