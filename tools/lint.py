@@ -75,7 +75,7 @@ class File:
 
     @property
     def is_prose(self):
-        return self.name.endswith((".md", ".textproto", ".toml"))
+        return self.name.endswith((".md", ".scripts", ".textproto", ".toml"))
 
     @property
     def is_test(self):
@@ -458,7 +458,7 @@ def read_tree(root):
 def _is_checked(path):
     extension = os.path.splitext(path)[1]
     return extension in (".h", ".cc", ".proto", ".bazel", ".bzl", ".sh", ".py", ".md", ".toml",
-                         ".textproto", ".java", ".rs", *UNWRAPPED) or (
+                         ".scripts", ".textproto", ".java", ".rs", *UNWRAPPED) or (
         extension == "" and path.startswith(("tools/", ".ci/", "operator/example/")))
 
 

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <sstream>
 #include <system_error>
 #include <utility>
@@ -23,6 +24,8 @@
 
 namespace model {
 namespace {
+
+using ParseInfoTree = google::protobuf::TextFormat::ParseInfoTree;
 
 constexpr size_t kScenarioBytesMax = 1 << 20;
 constexpr absl::string_view kExtension = ".textproto";
@@ -47,6 +50,91 @@ absl::StatusOr<FileIndex> IndexDirectory(const std::string& directory) {
   return index;
 }
 
+absl::StatusOr<std::string> ReadScenarioFile(const std::string& file) {
+  std::error_code error;
+  if (!std::filesystem::exists(file, error)) {
+    return Unreadable(file, "expected a scenario, and there is no such file");
+  }
+  if (!std::filesystem::is_regular_file(file, error)) return Unreadable(file, "expected a file");
+  if (std::filesystem::file_size(file, error) > kScenarioBytesMax) {
+    return Unreadable(absl::StrCat(file, ":1"), "expected a scenario of at most 1 MiB");
+  }
+  std::ifstream stream(file, std::ios::binary);
+  std::ostringstream bytes;
+  bytes << stream.rdbuf();
+  if (!stream) return Unreadable(file, "expected a file that can be read");
+  return bytes.str();
+}
+
+absl::Status ParseAndCheck(absl::string_view text, absl::string_view file, Scenario& scenario,
+                           ParseInfoTree& places) {
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, scenario, places));
+  return CheckScenario(scenario, places, file);
+}
+
+// Returns the files of a `what_if_directory`. A file of another type is an error, so that no script
+// is skipped. Hidden files, such as those of an editor, do not count.
+absl::StatusOr<std::set<std::filesystem::path>> FilesOfScripts(
+    const std::filesystem::path& directory) {
+  std::set<std::filesystem::path> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::filesystem::path& file = entry->path();
+    if (file.filename().string().starts_with(".")) continue;
+    if (file.extension() != ".scripts")
+      return Unreadable(file, "expected a name such as TOPIC.scripts");
+    files.insert(file);
+  }
+  if (error || files.empty())
+    return Unreadable(directory, "expected a directory of *.scripts files");
+  return files;
+}
+
+// Parses a file of a `what_if_directory`, whose scripts may use the shorthands of `scenario`.
+absl::StatusOr<Scenario> ParseScripts(absl::string_view text, const std::string& file,
+                                      const Scenario& scenario, ParseInfoTree& places) {
+  Scenario parsed;
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, parsed, places));
+  Scenario with_these_scripts = scenario;
+  *with_these_scripts.mutable_what_if() = parsed.what_if();
+  parsed.clear_what_if();
+  if (parsed.ByteSizeLong() > 0) return Unreadable(file, "expected only what_if entries");
+  RETURN_IF_ERROR(CheckScenario(with_these_scripts, places, file));
+  return with_these_scripts;
+}
+
+// Errors name `file`, and reports `shown_as`.
+absl::StatusOr<LoadedScenario> LoadFile(const std::filesystem::path& file,
+                                        const std::filesystem::path& shown_as) {
+  ASSIGN_OR_RETURN(std::string all_text, ReadScenarioFile(file));
+  const auto scenario = std::make_shared<Scenario>();
+  ParseInfoTree places;
+  RETURN_IF_ERROR(ParseAndCheck(all_text, file.string(), *scenario, places));
+  auto sources = SourcesOfScripts(*scenario, places, shown_as.string());
+
+  if (const std::string directory = scenario->what_if_directory(); !directory.empty()) {
+    scenario->clear_what_if_directory();
+    ASSIGN_OR_RETURN(const auto files, FilesOfScripts(file.parent_path() / directory));
+    for (const std::filesystem::path& scripts_file : files) {
+      ASSIGN_OR_RETURN(const std::string text, ReadScenarioFile(scripts_file));
+      ParseInfoTree script_places;
+      ASSIGN_OR_RETURN(const Scenario scripts,
+                       ParseScripts(text, scripts_file, *scenario, script_places));
+      scenario->mutable_what_if()->MergeFrom(scripts.what_if());
+      const std::string shown = shown_as.parent_path() / directory / scripts_file.filename();
+      for (auto& of_entry : SourcesOfScripts(scripts, script_places, shown))
+        sources.push_back(std::move(of_entry));
+      all_text += text;
+    }
+  }
+  return LoadedScenario{.name = file.stem(),
+                        .path = shown_as,
+                        .sha256 = base::Sha256Hex(all_text),
+                        .scenario = scenario,
+                        .script_sources = std::move(sources)};
+}
+
 absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const FileIndex& index,
                                            absl::string_view name) {
   if (const size_t at = name.rfind(kDropSeparator); at != absl::string_view::npos) {
@@ -59,29 +147,20 @@ absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const F
                                               file, ", found ", count));
   }
   const std::filesystem::path& path = index.find(file)->second;
-  ASSIGN_OR_RETURN(LoadedScenario loaded, LoadScenario(path));
-  loaded.path = "scenarios" / path.lexically_relative(directory);
-  return loaded;
-}
-
-// Sets only the members `scenario` and `script_lines`.
-absl::StatusOr<LoadedScenario> ParseWithLines(absl::string_view text, absl::string_view file) {
-  auto scenario = std::make_shared<Scenario>();
-  google::protobuf::TextFormat::ParseInfoTree places;
-  RETURN_IF_ERROR(engine::ParseTextProto(text, file, *scenario, places));
-  RETURN_IF_ERROR(CheckScenario(*scenario, places, file));
-  LoadedScenario loaded;
-  loaded.script_lines = LinesOfScripts(*scenario, places);
-  loaded.scenario = std::move(scenario);
-  return loaded;
+  return LoadFile(path, "scenarios" / path.lexically_relative(directory));
 }
 
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view text,
                                                               absl::string_view file) {
-  ASSIGN_OR_RETURN(const LoadedScenario loaded, ParseWithLines(text, file));
-  return loaded.scenario;
+  auto scenario = std::make_shared<Scenario>();
+  ParseInfoTree places;
+  RETURN_IF_ERROR(ParseAndCheck(text, file, *scenario, places));
+  if (!scenario->what_if_directory().empty())
+    return Unreadable(std::string(file),
+                      "expected what_if_directory only in a scenario's own file");
+  return scenario;
 }
 
 absl::StatusOr<LoadedScenario> ScenarioFromLines(const std::string& name,
@@ -104,24 +183,7 @@ std::string FormatScenario(const Scenario& scenario) {
 }
 
 absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
-  std::error_code error;
-  if (!std::filesystem::exists(file, error)) {
-    return Unreadable(file, "expected a scenario, and there is no such file");
-  }
-  if (!std::filesystem::is_regular_file(file, error)) return Unreadable(file, "expected a file");
-  if (std::filesystem::file_size(file, error) > kScenarioBytesMax) {
-    return Unreadable(absl::StrCat(file, ":1"), "expected a scenario of at most 1 MiB");
-  }
-  std::ifstream stream(file, std::ios::binary);
-  std::ostringstream bytes;
-  bytes << stream.rdbuf();
-  if (!stream) return Unreadable(file, "expected a file that can be read");
-  ASSIGN_OR_RETURN(LoadedScenario loaded, ParseWithLines(bytes.str(), file));
-  const std::filesystem::path path(file);
-  loaded.name = path.stem().string();
-  loaded.path = file;
-  loaded.sha256 = base::Sha256Hex(bytes.str());
-  return loaded;
+  return LoadFile(file, /*shown_as=*/file);
 }
 
 absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,

@@ -20,11 +20,11 @@ class Scenario;
 struct LoadedScenario {
   std::string name;    // The file name without directory or extension.
   std::string path;    // For reports: scenarios/dispatch/NAME.textproto.
-  std::string sha256;  // SHA-256 of the file, in hex.
+  std::string sha256;  // SHA-256 of the file and its scripts, in hex.
   std::shared_ptr<const Scenario> scenario;
   std::vector<std::string> lines = {};  // The text of a scenario that has no file.
-  // The line of each what-if script in the file, by the indexes of its `what_if` and of itself.
-  std::vector<std::vector<int>> script_lines = {};
+  // "FILE:LINE" of each what-if script, by the indexes of its `what_if` and of itself.
+  std::vector<std::vector<std::string>> script_sources = {};
 };
 
 // Returns a scenario that has no file, so that its schedules contain `lines`. Errors: as

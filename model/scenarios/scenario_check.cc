@@ -480,15 +480,16 @@ class Validator {
 
 }  // namespace
 
-std::vector<std::vector<int>> LinesOfScripts(const Scenario& scenario,
-                                             const ParseInfoTree& places) {
-  std::vector<std::vector<int>> lines(scenario.what_if_size());
+std::vector<std::vector<std::string>> SourcesOfScripts(const Scenario& scenario,
+                                                       const ParseInfoTree& places,
+                                                       absl::string_view file) {
+  std::vector<std::vector<std::string>> sources(scenario.what_if_size());
   for (int i = 0; i < scenario.what_if_size(); ++i) {
     const Part part = Part(scenario, &places, 1).Inside("what_if", scenario.what_if(i), i);
     for (int at = 0; at < scenario.what_if(i).script_size(); ++at)
-      lines[i].push_back(part.LineOf("script", at));
+      sources[i].push_back(absl::StrCat(file, ":", part.LineOf("script", at)));
   }
-  return lines;
+  return sources;
 }
 
 absl::Status CheckScenario(const Scenario& scenario, const ParseInfoTree& places,

@@ -20,9 +20,10 @@ absl::Status CheckScenario(const Scenario& scenario,
                            const google::protobuf::TextFormat::ParseInfoTree& places,
                            absl::string_view file);
 
-// Returns LoadedScenario::script_lines.
-std::vector<std::vector<int>> LinesOfScripts(
-    const Scenario& scenario, const google::protobuf::TextFormat::ParseInfoTree& places);
+// Returns LoadedScenario::script_sources.
+std::vector<std::vector<std::string>> SourcesOfScripts(
+    const Scenario& scenario, const google::protobuf::TextFormat::ParseInfoTree& places,
+    absl::string_view file);
 
 }  // namespace model
 

@@ -427,6 +427,7 @@ class Filler {
         {"before", {"first-binding-recorded", "job-created Apply"}},
         {"designs", {"current", "newer"}},
         {"what_if_designs", {"current", "older"}},
+        {"what_if_directory", {""}},  // It needs a file.
         {"given", {"", "wait 1"}},
         {"script", {"", "log = \"a\"\n; pass"}},
         {"name", {"", "lost"}},
@@ -484,6 +485,7 @@ std::string EmptyFieldOf(const google::protobuf::Message& message) {
   for (int i = 0; i < type->field_count(); ++i) {
     const google::protobuf::FieldDescriptor* field = type->field(i);
     if (field->full_name() == "model.Scenario.Act.field") continue;
+    if (field->name() == "what_if_directory") continue;  // A loaded scenario never has it.
     if (field->is_repeated() ? r->FieldSize(message, field) == 0 : !r->HasField(message, field)) {
       return field->full_name();
     }

@@ -189,7 +189,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   if (!options.search_only) {
     parts->sampler.emplace(sampled::Sampler::Options{
-        *parts->scenario, scenario.path, scenario.script_lines, parts->webhook, parts->timing,
+        *parts->scenario, scenario.path, scenario.script_sources, parts->webhook, parts->timing,
         parts->design, options.vary_jobs && parts->scenario->vary_inputs(),
         options.memo ? &parts->caches->careful : nullptr});
   }

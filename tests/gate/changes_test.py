@@ -46,6 +46,25 @@ def test_a_failed_script_shows_its_own_run(gate):
     assert "records its Job's UID" not in printed  # Only the search's own pass does that.
 
 
+SCRIPTS = 'what_if { rule: "work-on-a-claim" before: "job-created Apply"\n script: "%s" }'
+
+
+@pytest.mark.parametrize("name, text, code, message", [
+    ("a.scripts", SCRIPTS % "has claim", 0, "verdict: readable"),
+    ("a.scripts", SCRIPTS % "no claim", 1, "more/a.scripts:2"),
+    ("a.scripts", SCRIPTS % "no status.clam", 2, "more/a.scripts:2: "),
+    ("a.scripts", "faults_max: 2", 2, "more/a.scripts: expected only what_if entries"),
+    ("a.script", SCRIPTS % "no claim", 2, "more/a.script: expected a name such as"),
+], ids=["true", "false", "misspelt", "other-field", "other-extension"])
+def test_scripts_in_a_directory(gate, name, text, code, message):
+    scenario = scenario_with_script(gate, "has claim")
+    with (gate.directory / scenario).open("a") as file:
+        file.write('what_if_directory: "more"')
+    (gate.directory / "more").mkdir()
+    (gate.directory / "more" / name).write_text(text)
+    assert message in gate.report(code, "gate --quick " + scenario)
+
+
 def test_the_verdict_counts_the_scripts_of_other_designs(gate):
     scenario = scenario_with_script(gate, "no claim")
     assert "verdict: unreadable" in gate.report(1, "gate --quick --design newer " + scenario)

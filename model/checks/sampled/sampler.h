@@ -34,7 +34,7 @@ class Sampler {
   struct Options {
     const Scenario& scenario;
     std::string scenario_path;
-    ScriptLines script_lines;
+    ScriptSources script_sources;
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
@@ -43,7 +43,7 @@ class Sampler {
   };
   explicit Sampler(Options options)
       : options_(options),
-        what_ifs_({options.scenario, options.scenario_path, options.script_lines, options.webhook,
+        what_ifs_({options.scenario, options.scenario_path, options.script_sources, options.webhook,
                    options.timing, options.design}) {}
 
   void OfPass(const PassRecord& record, engine::Run& run);

@@ -298,9 +298,8 @@ bool AppliesTo(const Scenario& scenario, const Scenario::WhatIf& what_if,
 }  // namespace
 
 std::string WhatIfs::SourceOf(size_t what_if, size_t script) const {
-  const ScriptLines& lines = options_.script_lines;
-  if (what_if >= lines.size()) return options_.scenario_path;
-  return absl::StrCat(options_.scenario_path, ":", lines[what_if].at(script));
+  const ScriptSources& sources = options_.script_sources;
+  return what_if < sources.size() ? sources[what_if].at(script) : options_.scenario_path;
 }
 
 void WhatIfs::RunScript(const EditedState& start, int what_if_at, int script_at, bool describing,

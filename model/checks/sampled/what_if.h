@@ -31,8 +31,8 @@ namespace model::sampled {
 
 class EditedState;
 
-// The line of each script in its file, by the indexes of its `what_if` and of itself.
-using ScriptLines = std::vector<std::vector<int>>;
+// "FILE:LINE" of each script, by the indexes of its `what_if` and of itself.
+using ScriptSources = std::vector<std::vector<std::string>>;
 
 class WhatIfs {
  public:
@@ -40,7 +40,7 @@ class WhatIfs {
   struct Options {
     const Scenario& scenario;
     std::string scenario_path;
-    ScriptLines script_lines;  // May be empty.
+    ScriptSources script_sources;  // May be empty.
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
