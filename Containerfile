@@ -1,7 +1,7 @@
 # An image with Stopgap on PATH. See docs/install.md.
 FROM --platform=linux/amd64 debian:12 AS build
 COPY . /source
-RUN /source/tools/package /stopgap.tar.gz \
+RUN /source/tools/release/package /stopgap.tar.gz \
   && /source/tools/install kustomize && /source/tools/install helm \
   && mkdir /opt/stopgap && tar -xzf /stopgap.tar.gz --strip-components=1 -C /opt/stopgap \
   && cp /source/.stopgap/kustomize/bin/kustomize /source/.stopgap/helm/bin/helm /opt/stopgap

@@ -33,11 +33,11 @@ runs:
         REF: ${{ steps.source.outputs.ref }}
       run: |
         if [[ $REF == v[0-9]* ]]; then
-          "$GITHUB_ACTION_PATH/tools/fetch_release" \
+          "$GITHUB_ACTION_PATH/tools/release/fetch_release" \
             "${RELEASES:-$GITHUB_SERVER_URL/$REPOSITORY/releases/download}" "$RUNNER_TEMP/stopgap"
         else
           docker run --rm --volume "$GITHUB_ACTION_PATH:/action:ro" --volume "$RUNNER_TEMP:/out" \
-            debian:12 sh -c 'cp -r /action /source && /source/tools/package /out/stopgap.tar.gz'
+            debian:12 sh -c 'cp -r /action /source && /source/tools/release/package /out/stopgap.tar.gz'
           mkdir -p "$RUNNER_TEMP/stopgap"
           tar -xzf "$RUNNER_TEMP/stopgap.tar.gz" --strip-components=1 -C "$RUNNER_TEMP/stopgap"
         fi

@@ -9,9 +9,10 @@
 
 namespace base {
 
-// Returns the path of a component that tools/component lists. The first of these applies:
+// Returns the path of a component that tools/setup/component lists. The first of these applies:
 // - The variable STOPGAP_NAME, with NAME in upper case and underscores.
-// - In a source checkout, the output of `tools/component NAME`, which installs or rebuilds it.
+// - In a source checkout, the output of `tools/setup/component NAME`, which installs or rebuilds
+// it.
 // - In a release archive, `archived`. An initial "./" stands for the executable's directory.
 // Errors: InvalidArgument if the script fails, or if `archived` is needed but empty.
 absl::StatusOr<std::string> Component(const std::string& name, const std::string& archived = "");

@@ -17,7 +17,7 @@
 namespace cli {
 namespace {
 
-// Returns the program's name in tools/component.
+// Returns the program's name in tools/setup/component.
 std::string NameOf(Program program) {
   switch (program) {
     case Program::kGate:

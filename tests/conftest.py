@@ -41,7 +41,7 @@ def callers_environment():
             "PATH": f"{conda}:/usr/bin:/bin" if conda.exists() else "/usr/bin:/bin:/usr/local/bin",
             "HOME": home,
             "TZ": "UTC",
-            # tools/install, tools/build_go and tools/go then report what is missing.
+            # tools/install, tools/setup/build_go and tools/go then report what is missing.
             "STOPGAP_NO_SETUP": "1",
         }
         kept = {name: original[name] for name in ("KUBEBUILDER_ASSETS", "PYTEST_CURRENT_TEST")
@@ -147,7 +147,7 @@ def go_test(request, record_property):
         package = request.node.get_closest_marker("go_package").kwargs["path"]
         selected = request.node.stash.get(selection.GO_FLAGS, [])
         code, outcomes, output = go.run_tests(package, [*flags, *selected])
-        record_property("go_package", package)  # For tools/count_tests.py.
+        record_property("go_package", package)  # For tools/testing/count_tests.py.
         record_property("go_outcomes", json.dumps(outcomes))
         if code != 0:
             pytest.fail(output, pytrace=False)

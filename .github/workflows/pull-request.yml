@@ -46,7 +46,7 @@ jobs:
       - name: clang-tidy
         run: |
           grep -E '\.(cc|h|clang-tidy)$' "$RUNNER_TEMP/changed" |
-            xargs --no-run-if-empty tools/tidy.py
+            xargs --no-run-if-empty tools/lint/tidy.py
       - name: staticcheck
         if: ${{ !cancelled() }}
         run: if grep -qE '\.(go|mod)$' "$RUNNER_TEMP/changed"; then tools/nightly staticcheck; fi

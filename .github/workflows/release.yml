@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: grep -F "kVersion[] = \"${GITHUB_REF_NAME#v}\"" base/version.h
       - run: .ci/run
-      - run: tools/package && sha256sum stopgap-*.tar.gz >SHA256SUMS
+      - run: tools/release/package && sha256sum stopgap-*.tar.gz >SHA256SUMS
       - uses: actions/upload-artifact@v4
         with:
           name: release

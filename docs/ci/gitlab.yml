@@ -27,7 +27,7 @@ crash-test:
         git clone --quiet "$STOPGAP_REPOSITORY" "$source"
         git -C "$source" checkout --quiet "$STOPGAP_COMMIT"
         mkdir -p .cache
-        "$source/tools/package" .cache/stopgap.tar.gz
+        "$source/tools/release/package" .cache/stopgap.tar.gz
       fi
   script:
     - mkdir /opt/stopgap

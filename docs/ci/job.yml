@@ -7,7 +7,7 @@
 #   kubectl logs --follow job/stopgap-merge
 #
 # stopgap-merge succeeds only if the campaign passes. The reports stay on the volume; use a new one
-# for each campaign. Your image needs a shell, the archive from `tools/package` on PATH, and
+# for each campaign. Your image needs a shell, the archive from `tools/release/package` on PATH, and
 # your controller and manifests in /project.
 apiVersion: v1
 kind: PersistentVolumeClaim

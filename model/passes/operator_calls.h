@@ -1,6 +1,6 @@
 // The two calls from the model checker into the operator: a pass and an admission review.
 //
-// Both are weak symbols that only forward. model/mutation/ replaces them at link time, to
+// Both are weak symbols that only forward. tools/mutation/ replaces them at link time, to
 // distinguish the operator's use of lifecycle/api/ from the simulator's and to rerun passes.
 
 #ifndef MODEL_PASSES_OPERATOR_CALLS_H_

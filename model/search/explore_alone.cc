@@ -1,5 +1,6 @@
 // Explores scenarios as the gate does, but without the comparisons and what-if scripts, and in this
-// process. tools/branch_coverage.py measures the branches of the lifecycle that this reaches.
+// process. tools/testing/branch_coverage.py measures the branches of the lifecycle that this
+// reaches.
 //
 //   explore_alone SCENARIO_FILE...
 

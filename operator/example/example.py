@@ -76,7 +76,7 @@ def write_webhooks(file):
 def campaign(manager, runner, state):
     """Returns the contents of a project file. Writes files to directory `state`."""
     return {
-        "build": f"{shlex.quote(str(TREE / 'tools/component'))} ptah >/dev/null",
+        "build": f"{shlex.quote(str(TREE / 'tools/setup/component'))} ptah >/dev/null",
         "processes": [{"command": manager_command(manager)}],
         "crds": [str(CONFIG / "crd/crds.yaml")],
         "apply": [str(CONFIG / "rbac/rbac.yaml"), str(write_webhooks(state / "webhooks.yaml")),
@@ -124,7 +124,8 @@ def build(state, *programs):
     """Builds programs such as "runner/ptah-runner" in operator/, and returns their paths."""
     config = os.environ.get("STOPGAP_CONFIG")
     subprocess.run(
-        ["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tools/progress "stopgap: building"', "-",
+        ["bash", "-o", "pipefail", "-c",
+         '"$@" 2>&1 | tools/setup/progress "stopgap: building"', "-",
          "tools/bazel", "build", "--curses=no", "--color=no",
          *([f"--config={config}"] if config else []), f"--symlink_prefix={state}/bazel-",
          *("//operator/" + program.replace("/", ":") for program in programs)],

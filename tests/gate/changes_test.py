@@ -116,8 +116,8 @@ def build_the_guides_versions(directory):
     }
     (directory / "guide.toml").write_text(
         "".join(f"[[mutant]]\nname = '{name}'\n{text}" for name, text in edits.items()))
-    subprocess.run([TREE / "tools/mutants.py", "--file", directory / "guide.toml", "--keep",
-                    directory / "built"], check=True)
+    subprocess.run([TREE / "tools/mutation/mutants.py", "--file", directory / "guide.toml",
+                    "--keep", directory / "built"], check=True)
     return [programs.Program(directory / "built" / name, directory) for name in edits]
 
 

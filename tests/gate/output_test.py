@@ -32,7 +32,8 @@ def assert_is_a_summary_of_a_quick_gate(printed):
     assert max(map(len, printed.splitlines())) <= 100, printed
     for line in (r"searched: \d+ scenarios",
                  r"left out: .*most combinations of faults; the end of \d+ long runs; "
-                 r".*checking the regressions, the durable-write table.* \d+ of \d+ lifecycle rules",
+                 r".*checking the regressions, the durable-write table.* "
+                 r"\d+ of \d+ lifecycle rules",
                  r"assumes: .* \d+ assumptions, such as .* `stopgap explain assumptions`"):
         assert re.search(line, " ".join(printed.split())), printed
     assert not re.search(r"\*|excused|clocks-agree", printed), printed

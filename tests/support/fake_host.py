@@ -52,7 +52,7 @@ case $* in
   "-m pip "*) exec pip "$@" ;;
   *conda_environment.py*)
     echo "$3" >>"$LOG/environment"
-    prefix=$(dirname "$1")/../.stopgap/conda/env
+    prefix=$(dirname "$1")/../../.stopgap/conda/env
     mkdir -p "$prefix/bin" "$prefix/share/bazel/install/key"
     [[ ! -e $LOG/offline ]] && cp "$LOG/bin/debian-bazel" "$prefix/bin/bazel-real"
     ;;
@@ -89,11 +89,10 @@ class Host:
     def __init__(self, directory):
         self.tmp = str(directory)
         self.clone = os.path.join(self.tmp, "clone")
-        for name in ("stopgap", "tools/install", "tools/test", "tools/progress", "tools/component",
-                     "tools/build", "tools/api_recording",
-                     "tools/install_kubernetes.py", "tools/bazel", "tools/prefetch"):
-            os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
-            shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
+        for name in ("stopgap", "tools/bazel", "tools/install", "tools/test", "tools/setup/build",
+                     "tools/setup/component", "tools/setup/install_kubernetes.py",
+                     "tools/setup/prefetch", "tools/setup/progress", "tools/testing/api_recording"):
+            self.copy_from_tree(name)
         for name in ("bin", "elsewhere"):
             os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("debian-bazel", BAZEL), ("bazel", "echo the wrong Bazel >&2; exit 1"),
@@ -103,7 +102,7 @@ class Host:
             self.add_fake(name, text)
         self.write("missing", "")
         self.write("os-release", 'ID=debian\nVERSION_ID="12"\n')
-        self.write("clone/tools/rattler.py", RATTLER)
+        self.write("clone/tools/setup/rattler.py", RATTLER)
         with open(os.path.join(TREE, "tools/install"), encoding="utf-8") as script:
             text = script.read()
         self.checksums = dict(re.findall(r"'(1\.\d+)\.\S+ (\w{64})'", text))
@@ -111,10 +110,14 @@ class Host:
         for package, pin in (("client", "KUBECTL"), ("helm", "HELM"), ("kustomize", "KUSTOMIZE")):
             self.write(f"{package}-checksum", text.split(f"{pin}_SHA256=")[1][:64])
         self.variables = {"KUBEBUILDER_ASSETS": "", "STOPGAP_NO_SETUP": ""}
-        for name in ("go", "build_go"):
-            self.add_fake(f"../clone/tools/{name}", f'echo "$*" >>"$LOG/{name}"\n')
+        for path in ("tools/go", "tools/setup/build_go"):
+            self.add_fake(f"../clone/{path}", f'echo "$*" >>"$LOG/{os.path.basename(path)}"\n')
         self.write("clone/WORKSPACE", "")
         self.write("clone/sim/clock.cc", "first")
+
+    def copy_from_tree(self, name):
+        os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
+        shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
 
     def move_clone(self, name):
         self.clone = shutil.move(self.clone, os.path.join(self.tmp, name))

@@ -1,4 +1,4 @@
-"""The pytest plugin through which tools/run_tests.py lists and selects tests."""
+"""The pytest plugin through which tools/testing/run_tests.py lists and selects tests."""
 
 import json
 import pathlib
@@ -32,7 +32,7 @@ def tier_of(item):
 
 
 def describe(item):
-    """Returns the fields of a Test in tools/select_tests.py."""
+    """Returns the fields of a Test in tools/testing/select_tests.py."""
     tier, stage = tier_of(item)
     file, *scopes = item.nodeid.partition("[")[0].split("::")
     names = [item.name, *scopes, "::".join([file, *scopes])]

@@ -63,7 +63,7 @@ def install(server, directory, group, code, programs):
     channel = f"http://127.0.0.1:{server.server_port}/channel"
     run = subprocess.run(
         [sys.executable, "-Bc", INSTALL.format(channel=channel, state=directory), "install", group],
-        cwd=TREE / "tools", env=dict(os.environ, PYTHONPATH=TREE / ".stopgap/rattler"),
+        cwd=TREE / "tools/setup", env=dict(os.environ, PYTHONPATH=TREE / ".stopgap/rattler"),
         text=True, capture_output=True, check=False)
     assert run.returncode == code, run.stderr
     assert {file.name: file.read_text() for file in directory.glob("env/bin/*")} == dict.fromkeys(

@@ -117,7 +117,8 @@ class TestNames:
                                   ("kCupFilled,\n  kMore", ["enumerators_are_names"])):
             header = ("// Writes.\n#ifndef MODEL_CATALOG_WRITES_H_\n#define MODEL_CATALOG_WRITES_H_\n"
                       f"enum class Write : int {{\n  {written},\n}};\n#endif\n")
-            assert self.broken(self.CHAPTER, ("model/catalog/writes.h", header)) == expected, written
+            broken = self.broken(self.CHAPTER, ("model/catalog/writes.h", header))
+            assert broken == expected, written
 
     def test_names_in_comments_must_exist(self):
         for text, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),

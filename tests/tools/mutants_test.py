@@ -1,4 +1,4 @@
-"""Tests mutants.py and its builds, and that mutants.toml applies and covers every property."""
+"""Tests mutants.py and its builds, and that the mutants apply and cover every property."""
 
 import contextlib
 import io

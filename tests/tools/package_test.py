@@ -1,4 +1,4 @@
-"""Tests the archive of tools/package."""
+"""Tests the archive of tools/release/package."""
 
 import os
 import subprocess
@@ -16,7 +16,7 @@ def root(module_directory, static_stopgap, static_gate, static_try, static_trace
     programs = [static_stopgap, static_gate, static_try, static_tracer]
     archive = module_directory / "package.tar.gz"
     # The usual level of compression would take most of the time of these tests.
-    subprocess.run([TREE / "tools/package", archive, *programs], check=True,
+    subprocess.run([TREE / "tools/release/package", archive, *programs], check=True,
                    env=dict(os.environ, GZIP="-1"))
     subprocess.run(
         ["tar", "-xzf", archive, "--strip-components=1", "-C", module_directory], check=True)

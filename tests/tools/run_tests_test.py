@@ -40,9 +40,9 @@ GO_PROGRAMS = ["sandbox", "example-controllers"]
 @pytest.fixture(autouse=True)
 def checkout(host):
     shutil.copytree(TREE / "tests/support", f"{host.clone}/tests/support")
-    for name in ("pytest.ini", "tests/conftest.py", "tools/run_tests.py", "tools/select_tests.py",
-                 "tools/count_tests.py"):
-        shutil.copy(TREE / name, f"{host.clone}/{name}")
+    for name in ("pytest.ini", "tests/conftest.py", "tools/testing/run_tests.py",
+                 "tools/testing/select_tests.py", "tools/testing/count_tests.py"):
+        host.copy_from_tree(name)
     host.add_fake("debian-bazel", BAZEL)
     rules = "".join(f"""<rule class="cc_test" name="{label}">
         <list name="tags"><string value="{tier}"/></list>

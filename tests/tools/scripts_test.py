@@ -28,7 +28,7 @@ class TestComponent:
     def test_each_program_is_built_alone_and_once(self, host):
         for name, file in (("gate", "stopgap-gate"), ("try", "stopgap-try"), ("tracer", "tracer"),
                            ("live", "stopgap-live"), ("gate", "stopgap-gate")):
-            assert host.run_script("tools/component", name).out == os.path.join(
+            assert host.run_script("tools/setup/component", name).out == os.path.join(
                 host.clone, ".stopgap/default", file)
         assert [re.findall(r"//\S+", call) for call in host.calls("bazel")] == [
             ["//gate/cli:stopgap-gate"], ["//cli/try:stopgap-try", "//try/tracer:tracer"],
@@ -36,7 +36,7 @@ class TestComponent:
 
     def test_kubernetes_is_installed_once(self, host):
         for _ in range(2):
-            assert host.run_script("tools/component", "kubernetes").out == os.path.dirname(
+            assert host.run_script("tools/setup/component", "kubernetes").out == os.path.dirname(
                 self.server(host))
         assert os.path.exists(self.server(host))
         assert len(host.calls("conda")) == 1
@@ -44,12 +44,13 @@ class TestComponent:
     def test_each_version_of_kubernetes_has_its_own_directory(self, host):
         for version, checksum in host.checksums.items():
             host.write("checksum", checksum)
-            assert host.run_script("tools/component", f"kubernetes-{version}").out == os.path.join(
+            printed = host.run_script("tools/setup/component", f"kubernetes-{version}").out
+            assert printed == os.path.join(
                 host.clone, f".stopgap/kubernetes-{version}/bin")
             assert f"kubernetes-server-{version}." in host.calls("conda")[-1]
 
     def test_an_unsupported_version_of_kubernetes_is_an_error(self, host):
-        run = host.run_script("tools/component", "kubernetes-1.2")
+        run = host.run_script("tools/setup/component", "kubernetes-1.2")
         assert (run.returncode, run.out) == (2, "")
         assert "1.2 is not supported; choose one of " + " ".join(host.checksums) in run.err
 
@@ -58,7 +59,7 @@ class TestComponent:
         script = os.path.join(host.clone, "operator/example/example.py")
         os.makedirs(os.path.dirname(script))
         os.symlink("/bin/echo", script)
-        assert host.run_script("tools/component", "ptah").out == os.path.join(
+        assert host.run_script("tools/setup/component", "ptah").out == os.path.join(
             host.clone, ".stopgap/ptah")
         assert "postgresql" in host.calls("apt-get")[-1]
 
@@ -66,11 +67,12 @@ class TestComponent:
         host.write("helm-checksum", "00")
         host.write("checksum", "00")
         host.add_fake("helm", "")
-        assert host.run_script("tools/component", "helm").out == os.path.join(host.tmp, "bin/helm")
+        printed = host.run_script("tools/setup/component", "helm").out
+        assert printed == os.path.join(host.tmp, "bin/helm")
 
     def test_a_wrong_checksum_installs_nothing(self, host):
         host.write("checksum", "00")
-        run = host.run_script("tools/component", "kubernetes")
+        run = host.run_script("tools/setup/component", "kubernetes")
         assert (run.returncode, run.out) == (2, "")
         assert "expected SHA-256" in run.err
         assert not os.path.exists(self.server(host))
@@ -82,17 +84,17 @@ class TestPrefetch:
         meet = 'touch "$LOG/{}"; timeout 20 sh -c \'until [ -e "$LOG/{}" ]; do sleep 0.1; done\''
         host.add_fake("debian-bazel", meet.format("compiles", "fetches") + " || exit\n" + BAZEL)
         host.add_fake("pip", meet.format("fetches", "compiles"))
-        assert host.run_script("tools/component", "try").returncode == 0
+        assert host.run_script("tools/setup/component", "try").returncode == 0
         assert len(host.calls("conda")) == 1
 
     def test_only_the_step_that_needs_a_failed_download_fails(self, host):
         host.write("offline", "")
-        assert host.run_script("tools/component", "try").returncode == 0
-        assert "could not fetch" in host.run_script("tools/component", "kubernetes").err
+        assert host.run_script("tools/setup/component", "try").returncode == 0
+        assert "could not fetch" in host.run_script("tools/setup/component", "kubernetes").err
 
     def test_the_gate_on_debian_needs_only_apt(self, host):
         host.write("missing", "g++\n")
-        assert host.run_script("tools/component", "gate").returncode == 0
+        assert host.run_script("tools/setup/component", "gate").returncode == 0
         assert host.calls("pip") + host.calls("conda") == []
 
 
@@ -102,21 +104,21 @@ class TestApiRecording:
         with gzip.open(os.path.join(host.tmp, "elsewhere/packed.tsv.gz"), "wt") as file:
             file.write("packed rows\n")
         for name, text in (("plain.tsv", "rows\n"), ("packed.tsv.gz", "packed rows\n")):
-            run = host.run_script("tools/api_recording", name)
+            run = host.run_script("tools/testing/api_recording", name)
             assert (run.returncode, run.out) == (1, text), run.err
 
     def test_bad_input_exits_with_2(self, host):
         host.write("elsewhere/bad.gz", "no archive")
         for words in ([], ["a", "b"], ["missing.tsv"], ["."]):
-            run = host.run_script("tools/api_recording", *words)
+            run = host.run_script("tools/testing/api_recording", *words)
             assert (run.returncode, run.out, run.err.count("\n")) == (2, "", 1), run.err
-        assert host.run_script("tools/api_recording", "bad.gz").returncode == 2
+        assert host.run_script("tools/testing/api_recording", "bad.gz").returncode == 2
         host.write("clone/broken", "")
-        assert host.run_script("tools/api_recording", "bad.gz").returncode == 2
+        assert host.run_script("tools/testing/api_recording", "bad.gz").returncode == 2
 
     def test_help_shows_usage(self, host):
-        run = host.run_script("tools/api_recording", "--help")
-        assert "tools/api_recording FILE" in run.out
+        run = host.run_script("tools/testing/api_recording", "--help")
+        assert "tools/testing/api_recording FILE" in run.out
         assert (run.returncode, host.calls("bazel")) == (0, [])
 
 
@@ -130,7 +132,7 @@ class TestStopgap:
         for builds, name in enumerate(("gate", "try"), start=1):
             host.write("clone/sim/clock.cc", name)
             host.run_script("stopgap", name)
-            host.run_script("tools/component", name)
+            host.run_script("tools/setup/component", name)
             assert len(host.calls("bazel")) == builds
 
     def test_unchanged_tree_skips_bazel(self, host):
@@ -256,10 +258,11 @@ class TestInstall:
         assert re.search(" libpq-dev libbenchmark-dev libgtest-dev$", host.calls("apt-get")[-1])
 
     def test_a_test_sets_up_nothing(self, host):
-        shutil.copy(os.path.join(TREE, "tools/build_go"), os.path.join(host.clone, "tools"))
+        host.copy_from_tree("tools/setup/build_go")
         host.variables["STOPGAP_NO_SETUP"] = "1"
         host.write("missing", "g++\n")
-        for command in ("install build", "install go", "install kubernetes", "build_go sandbox"):
+        for command in ("install build", "install go", "install kubernetes",
+                        "setup/build_go sandbox"):
             run = host.run_script(*f"tools/{command}".split())
             assert run.returncode == 2, command
             assert "run the test with ./tools/test" in run.err
@@ -321,7 +324,7 @@ class TestInstall:
 
     def test_toolchains_are_unpacked_once_and_only_with_the_right_checksum(self, host):
         toolchains = os.path.join(host.clone, ".stopgap/toolchains")
-        host.write("clone/tools/toolchains.txt", "# A comment.\nlinux-64/node.conda ab\n")
+        host.write("clone/tools/setup/toolchains.txt", "# A comment.\nlinux-64/node.conda ab\n")
         for checksum, code in (("cd", 2), ("ab", 0), ("ab", 0)):
             host.write("checksum", checksum)
             assert host.run_script("tools/install", "clients").returncode == code
@@ -417,12 +420,12 @@ class TestConda:
 
 class TestBuildGo:
     def test_hides_downloads_but_not_errors(self, host):
-        shutil.copy(os.path.join(TREE, "tools/build_go"), os.path.join(host.clone, "tools"))
+        host.copy_from_tree("tools/setup/build_go")
         host.write("clone/try/sandbox/go.mod", "")
         host.write("clone/tools/go", "#!/bin/bash\necho 'go: downloading a v1' >&2\n"
                    "echo 'go: no network' >&2\nexit 1\n")
         os.chmod(os.path.join(host.clone, "tools/go"), 0o755)
-        run = host.run_script("tools/build_go", "sandbox")
+        run = host.run_script("tools/setup/build_go", "sandbox")
         assert run.returncode == 2
         assert "go: no network" in run.err
         assert "downloading" not in run.err
@@ -435,7 +438,7 @@ class TestAction:
 
     @pytest.fixture(autouse=True)
     def set_up(self, host):
-        shutil.copy(os.path.join(TREE, "tools/fetch_release"), os.path.join(host.clone, "tools"))
+        host.copy_from_tree("tools/release/fetch_release")
         host.write("clone/base/version.h", 'inline constexpr char kVersion[] = "1.2.3";\n')
         host.write("stopgap-1.2.3-linux-x86-64/stopgap", "program")
         subprocess.run(f"mkdir -p releases/v1.2.3 && tar -czf {self.ARCHIVE} stopgap-1.2.3-* && "
@@ -443,7 +446,7 @@ class TestAction:
                        shell=True, cwd=host.tmp, check=True)
 
     def fetch(self, host):
-        return host.run_script("tools/fetch_release", f"file://{host.tmp}/releases", "into")
+        return host.run_script("tools/release/fetch_release", f"file://{host.tmp}/releases", "into")
 
     def test_unpacks_the_release_of_its_own_version(self, host):
         assert self.fetch(host).returncode == 0
@@ -461,7 +464,7 @@ class TestFreshDebian:
 
     @pytest.fixture(autouse=True)
     def set_up(self, host):
-        shutil.copy(os.path.join(TREE, "tools/fresh_debian"), os.path.join(host.clone, "tools"))
+        host.copy_from_tree("tools/release/fresh_debian")
         host.add_fake("git", "")
         host.add_fake("debootstrap", 'echo "$*" >>"$LOG/debootstrap"\nmkdir -p "$3/usr/sbin"\n')
         host.add_fake("apt-get", "echo file:/mirror\n")
@@ -469,7 +472,7 @@ class TestFreshDebian:
                       'printf "%s\\n" "${@:8:3}" >"$LOG/entered"\nexit 7\n')
 
     def test_runs_the_readme_commands_and_removes_the_system(self, host):
-        assert host.run_script("tools/fresh_debian", "trixie").returncode == 7
+        assert host.run_script("tools/release/fresh_debian", "trixie").returncode == 7
         system, command, _ = host.calls("entered")
         assert host.calls("debootstrap") == [f"--variant=minbase trixie {system} file:/mirror"]
         assert re.search(r"^./stopgap gate.* && ./tools/test && .* try --example", command)
@@ -477,32 +480,33 @@ class TestFreshDebian:
 
     def test_a_rootless_system_has_only_pip_and_runs_as_nobody(self, host):
         host.add_fake("debootstrap", 'echo "$2" >"$LOG/debootstrap"\nmkdir -p "$4/usr/sbin"\n')
-        host.run_script("tools/fresh_debian", "--rootless", "bookworm", "kept", "true")
+        host.run_script("tools/release/fresh_debian", "--rootless", "bookworm", "kept", "true")
         assert host.calls("debootstrap") == ["--include=python3-pip"]
         assert host.calls("entered") == ["kept", "true", "nobody"]
 
     def test_a_named_directory_is_reused(self, host):
         for _ in range(2):
-            host.run_script("tools/fresh_debian", "bookworm", "kept", "true")
+            host.run_script("tools/release/fresh_debian", "bookworm", "kept", "true")
         assert host.calls("entered") == ["kept", "true", "root"]
         assert len(host.calls("debootstrap")) == 1
 
     def test_a_failed_bootstrap_runs_nothing(self, host):
         host.add_fake("debootstrap", "exit 1\n")
-        assert host.run_script("tools/fresh_debian", "trixie").returncode == 2
+        assert host.run_script("tools/release/fresh_debian", "trixie").returncode == 2
         assert host.calls("entered") == []
 
 
 class TestNightly:
     @pytest.fixture(autouse=True)
     def set_up(self, host):
-        shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(host.clone, "tools"))
+        host.copy_from_tree("tools/nightly")
         # The stage `stacks` would download six releases of Go, into the last argument but one.
         host.add_fake("python3", 'mkdir -p "${@: -2:1}"/go/{bin,pkg/tool}\n')
-        for name in ("stopgap", "tools/build", "tools/test", "tools/go", "tools/mutants.py",
-                     "tools/harmless.py", "tools/fuzz_readers",
-                     "tools/mutation_score.py", "tools/same_bytes", "tools/tidy.py",
-                     "tools/fresh_debian", "tools/branch_coverage.py"):
+        for name in ("stopgap", "tools/go", "tools/test", "tools/lint/tidy.py",
+                     "tools/mutation/harmless.py", "tools/mutation/mutants.py",
+                     "tools/mutation/mutation_score.py", "tools/release/fresh_debian",
+                     "tools/setup/build", "tools/testing/branch_coverage.py",
+                     "tools/testing/fuzz_readers", "tools/testing/same_bytes"):
             host.write(f"clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                        '[[ $* =~ exchanged ]] && echo TABLE public.customers\n'
                        '[[ ! $* =~ -race|older$|exchanged ]]\n')
@@ -547,8 +551,8 @@ class TestNightly:
 
 class TestProgress:
     def shown(self, *lines):
-        """Returns the output of tools/progress for the given Bazel output."""
-        return subprocess.run([os.path.join(TREE, "tools/progress"), "building"], text=True,
+        """Returns the output of tools/setup/progress for the given Bazel output."""
+        return subprocess.run([os.path.join(TREE, "tools/setup/progress"), "building"], text=True,
                               input="".join(line + "\n" for line in lines),
                               stderr=subprocess.PIPE, check=True).stderr
 
@@ -563,7 +567,7 @@ class TestProgress:
     def test_a_terminal_shows_the_elapsed_time_while_the_input_is_silent(self, request):
         terminal, device = os.openpty()
         request.addfinalizer(lambda: os.close(terminal))
-        with running(["timeout", "30", os.path.join(TREE, "tools/progress"), "building"],
+        with running(["timeout", "30", os.path.join(TREE, "tools/setup/progress"), "building"],
                      stdin=subprocess.PIPE, stderr=device, bufsize=0) as process:
             os.close(device)
             for written, expected in (

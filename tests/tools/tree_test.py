@@ -1,4 +1,4 @@
-"""Runs the checks of tools/lint.py on the tree, apart from Ruff."""
+"""Runs the checks of tools/lint/lint.py on the tree, apart from Ruff."""
 
 import pytest
 

@@ -78,7 +78,8 @@ class TestWithoutRelease:
         docker = 'mkdir top; echo "$@" >top/stopgap; tar -czf stopgap.tar.gz top'
         self.shell(
             directory, steps["archive"]["run"], {"docker": docker}, REF="1a2b3c", RUNNER_TEMP=".")
-        assert "tools/package /out/stopgap.tar.gz" in (directory / "stopgap/stopgap").read_text()
+        script = (directory / "stopgap/stopgap").read_text()
+        assert "tools/release/package /out/stopgap.tar.gz" in script
 
     def test_gitlab_builds_the_archive_once(self, directory):
         script, = load(TREE / "docs/ci/gitlab.yml")["crash-test"]["before_script"]
@@ -86,7 +87,7 @@ class TestWithoutRelease:
             self.shell(
                 directory, script,
                 {
-                    "git": '[ $1 != clone ] || install -D package "$4/tools/package"',
+                    "git": '[ $1 != clone ] || install -D package "$4/tools/release/package"',
                     "package": 'echo built >>"$1"'})
         assert (directory / ".cache/stopgap.tar.gz").read_text() == "built\n"
 

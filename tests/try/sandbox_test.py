@@ -25,7 +25,8 @@ def test_go_package(sandbox, go_test, package):
 
 
 def test_vet():
-    subprocess.run([TREE / "tools/go", "vet", f"-toolexec='{TREE}/tools/go_vet_filter'", "./..."],
+    subprocess.run([TREE / "tools/go", "vet",
+                    f"-toolexec='{TREE}/tools/lint/go_vet_filter'", "./..."],
                    cwd=go.MODULE, check=True)
 
 

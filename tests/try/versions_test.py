@@ -113,7 +113,7 @@ def test_built_in_kinds_get_their_status(project, version):
 
 def test_a_write_that_the_server_discards_is_inconclusive(project, monkeypatch):
     """The built-in controllers take the oldest server for the newest."""
-    assets = subprocess.check_output([TREE / "tools/component", f"kubernetes-{SUPPORTED[0]}"],
+    assets = subprocess.check_output([TREE / "tools/setup/component", f"kubernetes-{SUPPORTED[0]}"],
                                      text=True)
     project.write("kube-apiserver", f"""#!/bin/sh
             [ "$1" = --version ] && exec echo Kubernetes v{SUPPORTED[-1]}.0

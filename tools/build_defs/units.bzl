@@ -79,6 +79,7 @@ _LIFECYCLE_USERS = [
     "reports/tables",
     "sim",
     "tests/gate",
+    "tools/mutation",
 ]
 
 # The options of the code that uses each precompiled header. GCC ignores a header that was compiled
@@ -256,5 +257,5 @@ def cc_test(name, srcs, deps = [], tier = "quick", **kwargs):
     _compile(_cc_test, name, srcs, deps, is_test = True, tags = [tier], **kwargs)
 
 def cc_static_binary(name, **kwargs):
-    """A program for `tools/package`, which needs no library. Sanitizers cannot be linked so."""
+    """A program for the release archive, which needs no library. Sanitizers cannot be linked so."""
     cc_binary(name = name, features = ["fully_static_link"], linkopts = ["-static"], **kwargs)

@@ -1,4 +1,5 @@
-// api_recording FILE: checks the simulated API server against a recording (tools/api_recording).
+// api_recording FILE: checks the simulated API server against a recording
+// (tools/testing/api_recording).
 
 #include <cstdio>
 #include <fstream>

@@ -1,5 +1,5 @@
 // Command record sends random writes for a custom resource to a real API server and prints the
-// results for tools/api_recording. See docs/internals/api-server.md for the format.
+// results for tools/testing/api_recording. See docs/internals/api-server.md for the format.
 package main
 
 import (
