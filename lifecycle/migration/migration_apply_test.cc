@@ -606,6 +606,13 @@ TEST_F(MigrationApplyTest, AFailedRunLeavesNoRecordAndIsResolvedAgainAfterAWait)
   }
 }
 
+TEST_F(MigrationApplyTest, AClaimClearsTheDeadlineOfTheLastRefresh) {
+  MigrationFixture& fixture = Given("Always");
+  ASSERT_NE(fixture.status().next_reconciliation_time_ms(), 0);
+  fixture.PassUntilRecorded();
+  EXPECT_EQ(fixture.status().next_reconciliation_time_ms(), 0);
+}
+
 TEST_F(MigrationApplyTest, AnEditEndsTheWaitAfterAFailedRun) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
