@@ -1,10 +1,12 @@
 #include "model/search/lost_writes.h"
 
+#include <cstdlib>
 #include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/random.h"
@@ -140,6 +142,44 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
                         });
 }
 
+// A value as a text and its numbers: "took 12s" is "took #s" and {12}.
+struct SplitValue {
+  std::string text;
+  std::vector<int64_t> numbers;
+};
+
+// The values of one place, as in a list, are joined.
+std::map<FactPlace, SplitValue> ValuesOf(const std::set<StoredFact>& facts) {
+  std::map<FactPlace, SplitValue> values;
+  for (const StoredFact& fact : facts) {
+    if (fact.kind != StoredFact::Kind::kHasValue) continue;
+    SplitValue& value = values[fact.place];
+    for (absl::string_view rest = fact.value; !rest.empty();) {
+      const absl::string_view digits = rest.substr(0, rest.find_first_not_of("0123456789"));
+      int64_t number = 0;
+      const bool is_number = absl::SimpleAtoi(digits, &number);
+      if (is_number) value.numbers.push_back(number);
+      value.text += is_number ? '#' : rest.front();
+      rest.remove_prefix(is_number ? digits.size() : 1);
+    }
+  }
+  return values;
+}
+
+// Whether one short delay changes `prompt` into `delayed`, and that many `delays` suffice to change
+// it into `actual`. The text and every number that a delay leaves alone must be equal.
+bool IsWithinDelays(const SplitValue& prompt, const SplitValue& delayed, const SplitValue& actual,
+                    int64_t delays) {
+  for (const SplitValue* other : {&delayed, &actual}) {
+    if (other->text != prompt.text || other->numbers.size() != prompt.numbers.size()) return false;
+  }
+  for (size_t at = 0; at < prompt.numbers.size(); ++at) {
+    const int64_t growth = std::abs(delayed.numbers[at] - prompt.numbers[at]);
+    if (std::abs(actual.numbers[at] - prompt.numbers[at]) > growth * delays) return false;
+  }
+  return delayed.numbers != prompt.numbers;
+}
+
 // Whether the pass has a failed request, and delivers a Warning that names the object
 // of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces
 // a loss in that.
@@ -250,6 +290,7 @@ LostWrites::Course LostWrites::Follow(sim::World state, uint64_t order, const On
     if (end == nullptr)
       end = std::make_unique<End>(End{state, OutcomeOfRun(state), FactsOfStore(state)});
     course.end = end.get();
+    course.end_ms = state.now_ms;
     break;
   }
   for (auto at = trail.rbegin(); at != trail.rend(); ++at) {
@@ -287,21 +328,30 @@ LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pas
   return {later->end, course.had_unknown_outcome || later->had_unknown_outcome};
 }
 
-// Returns the places whose value changes if the run without the fault is delayed, before or after
-// its pass. Such a value measures time, and any fault may delay a run.
-std::set<FactPlace> LostWrites::PlacesOfDurations(const sim::World& before,
-                                                  const sim::World& after) {
+// Returns the places whose value measures time, and differs by no more than the fault has delayed
+// the run. `start` is the state before the pass, and the others are those after it. To learn how
+// fast a value grows, this delays the run without the fault, before or after its pass.
+std::set<FactPlace> LostWrites::PlacesExplainedByDelay(const sim::World& start,
+                                                       const sim::World& plain,
+                                                       const sim::World& faulted) {
   // The key of a state omits the times that are only shown, so no remembered course will do.
-  const OnPass anew = [](const PassRecord&) {};
+  const auto follow = [this](sim::World state, int64_t delay_ms) {
+    state.now_ms += delay_ms;
+    return Follow(std::move(state), /*order=*/0, [](const PassRecord&) {});
+  };
+  const Course with_fault = follow(faulted, 0);
   std::set<FactPlace> places;
-  for (sim::World state : {before, after}) {
-    const End* prompt = Follow(state, /*order=*/0, anew).end;
-    state.now_ms += kShortDelayMs;
-    const End* delayed = Follow(state, /*order=*/0, anew).end;
-    if (prompt == nullptr || delayed == nullptr || prompt->outcome != delayed->outcome) continue;
-    for (const StoredFact& fact : delayed->facts) {
-      if (fact.kind == StoredFact::Kind::kHasValue && !prompt->facts.contains(fact))
-        places.insert(fact.place);
+  for (const sim::World* state : {&start, &plain}) {
+    const Course prompt = follow(*state, 0);
+    const Course delayed = follow(*state, kShortDelayMs);
+    if (with_fault.end == nullptr || prompt.end == nullptr || delayed.end == nullptr) continue;
+    const int64_t delay_ms = std::abs(with_fault.end_ms - prompt.end_ms);
+    const int64_t delays = (delay_ms + kShortDelayMs - 1) / kShortDelayMs;
+    auto delayed_values = ValuesOf(delayed.end->facts);
+    auto faulted_values = ValuesOf(with_fault.end->facts);
+    for (const auto& [place, value] : ValuesOf(prompt.end->facts)) {
+      if (IsWithinDelays(value, delayed_values[place], faulted_values[place], delays))
+        places.insert(place);
     }
   }
   return places;
@@ -376,7 +426,8 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
   };
   std::erase_if(differences, is_announced);
   if (differences.empty()) return {kNotComparable};
-  const std::set<FactPlace> durations = PlacesOfDurations(state, reference_pass.next);
+  const std::set<FactPlace> durations =
+      PlacesExplainedByDelay(state, reference_pass.next, pass.next);
   std::erase_if(differences, [&](const FactDifference& one) {
     return one.fact.kind == StoredFact::Kind::kHasValue && durations.contains(one.fact.place);
   });

@@ -60,6 +60,7 @@ class LostWrites {
   struct Course {
     End* end = nullptr;
     bool had_unknown_outcome = false;
+    int64_t end_ms = 0;  // The clock at `end`, in the run that first took this course.
   };
   struct TakenPass {
     PassRecord record;
@@ -73,7 +74,8 @@ class LostWrites {
   sim::World Take(const sim::World& state, const OperatorSystem::Step& step, const OnPass& on_pass);
   Course Follow(sim::World state, uint64_t order, const OnPass& on_pass = nullptr);
   Course AfterARefresh(Course course, const OnPass& on_pass = nullptr);
-  std::set<FactPlace> PlacesOfDurations(const sim::World& before, const sim::World& after);
+  std::set<FactPlace> PlacesExplainedByDelay(const sim::World& start, const sim::World& plain,
+                                             const sim::World& faulted);
   std::optional<engine::Event> WriteOf(const TakenPass& reference,
                                        const std::vector<FactPlace>& places);
 

@@ -34,7 +34,8 @@ enum class Feature {
   kConditionOnce,  // Like the first, but it sets a condition.
   kDurationOnce,   // Like the first, but the value is the time that the run took.
   kDurationInEveryPass,
-  kOverwritesLastRun,  // Instead of a receipt, it renames the Job in status.lastRun.
+  kDurationAfterAPlaceholder,  // Like kDurationOnce, but the value is "running" until then.
+  kOverwritesLastRun,          // Instead of a receipt, it renames the Job in status.lastRun.
 };
 Feature feature = Feature::kReceiptOnce;
 const char* declared_kinds = "PtahMigration";
@@ -63,6 +64,8 @@ class MigrationWatcher final : public api::Env {
 };
 
 bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrationStatus& after) {
+  const bool is_applying = after.active_operation().type() == api::operation::kApply;
+  if (feature == Feature::kDurationAfterAPlaceholder && is_applying) return true;
   if (after.last_run().outcome() != api::run_outcome::kApplied) return false;
   const bool retires_apply =
       before.active_operation().type() == api::operation::kApply && !after.has_active_operation();
@@ -107,7 +110,11 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
     (*next.mutable_metadata()
           ->mutable_annotations())["example.com/" + next.status().last_run().job_name()] =
         "applied";
-  } else if (feature == Feature::kDurationOnce || feature == Feature::kDurationInEveryPass) {
+  } else if (feature == Feature::kDurationAfterAPlaceholder &&
+             next.status().has_active_operation()) {
+    (*next.mutable_metadata()->mutable_annotations())["example.com/took"] = "running";
+  } else if (feature == Feature::kDurationOnce || feature == Feature::kDurationInEveryPass ||
+             feature == Feature::kDurationAfterAPlaceholder) {
     const api::RunRecord& run = next.status().last_run();
     (*next.mutable_metadata()->mutable_annotations())["example.com/took"] =
         absl::StrCat(run.finished_at_ms() - run.started_at_ms(), " ms");
@@ -219,6 +226,11 @@ TEST(NewWriteTest, ADurationThatAFaultLengthensIsNotLost) {
   options.faults_max = 0;
   options.compare_ends = true;
   EXPECT_EQ(ViolationsText(Check(scenario, options).value()), "");
+}
+
+TEST(NewWriteTest, APlaceholderInsteadOfADurationIsAViolation) {
+  ExpectViolation(CheckFeature(Feature::kDurationAfterAPlaceholder),
+                  R"(with "running" instead of "0 ms")");
 }
 
 TEST(NewWriteTest, AMissingDurationIsAViolation) {

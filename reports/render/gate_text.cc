@@ -372,7 +372,7 @@ constexpr const char* kLimitsOfEverySearch[] = {
     "RBAC is not checked: the simulated manager may write any kind",
     "only simulated faults are injected; for example, the database keeps every commit",
     "some uses have no scenario, such as three resources, or suspending a release that fails",
-    "a lost write is not seen if it stores only a time, a duration or a condition's reason",
+    "a lost write is not seen if it stores only a time or a condition's reason",
     "a lost write is not seen in a Job with a TTL, in a paused pass or after a scenario's end",
     "a lost update of a generated name is seen only if another field holds that name",
     "a schema whose Apply fails without a readable error applies again without a pause",
