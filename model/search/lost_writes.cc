@@ -184,8 +184,8 @@ bool IsWithinDelays(const SplitValue& prompt, const SplitValue& delayed, const S
 // of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces
 // a loss in that.
 bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
-  if (!faulted.trace.faulted ||
-      !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
+  const bool may_have_failed = faulted.trace.faulted || !faulted.end.truth.rejections.empty();
+  if (!may_have_failed || !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
     return false;
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
   const size_t begin = place.object.find('/') + 1;
@@ -420,9 +420,12 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
     if (differences.empty()) return {kSame};
   }
   const auto is_announced = [&](const FactDifference& one) {
-    // If a stop follows a failed request, the run without the stop is the one that may give up.
-    const PassRecord& failed = stops ? reference_pass.record : record;
-    return IsAnnounced(failed, one.fact.place) || IsAnnounced(failed, one.fact.other);
+    const auto by = [&](const PassRecord& failed) {
+      return IsAnnounced(failed, one.fact.place) || IsAnnounced(failed, one.fact.other);
+    };
+    // The run without this fault may give up too: after an earlier failed request of its pass, or
+    // under a rejection that still lasts.
+    return by(reference_pass.record) || (!stops && by(record));
   };
   std::erase_if(differences, is_announced);
   if (differences.empty()) return {kNotComparable};

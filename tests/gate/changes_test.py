@@ -84,6 +84,12 @@ def test_a_limit_that_is_not_reached_changes_nothing(gate):
     assert gate.report(1, "gate --states-max 5000000", gate.directory) == printed
 
 
+def test_a_loss_that_the_reference_run_announces_is_no_violation(gate):
+    # An earlier rejection keeps only the run without the last fault from setting a Job's TTL.
+    printed = gate.report(3, "gate migration-lease-deleted-forbidden --states-max 1500")
+    assert "VIOLATION" not in printed
+
+
 def test_a_pass_names_the_checks_that_it_left_out(gate):
     printed = " ".join(gate.report(0, "gate --quick schema-always").split())
     assert "the regressions, the durable-write table, the generated pages, coverage" in printed
