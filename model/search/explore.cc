@@ -26,6 +26,8 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr uint64_t kDefaultStatesMax = 2'000'000;
+// About five seconds of search.
+constexpr uint64_t kLongSearchStates = 10'000;
 // The cut runs that a search with a budget follows to their end.
 constexpr uint64_t kCutRunsInBudget = 1;
 
@@ -379,6 +381,19 @@ class Collector {
   std::set<std::tuple<engine::Key128, size_t, size_t>> places_of_compared_passes_;
 };
 
+// Returns the result of a search with one fault, if it has a lost write. It shares no cache with
+// the search that it interrupts.
+std::optional<CheckResult> LostWriteWithOneFault(const LoadedScenario& scenario,
+                                                 CheckOptions options) {
+  options.faults_max = 1;
+  options.caches = nullptr;
+  options.observer = nullptr;
+  absl::StatusOr<CheckResult> result = Check(scenario, options);
+  const auto property = static_cast<size_t>(PropertyNamed(kStopLosesNoWrite));
+  if (!result.ok() || result->properties[property].violations == 0) return std::nullopt;
+  return *std::move(result);
+}
+
 }  // namespace
 
 engine::ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& options) {
@@ -399,7 +414,22 @@ engine::ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions
 
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options) {
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
-  return Collector(scenario, options, *bench).Run();
+  // Lost writes are looked for after the search. But a write that each crash repeats, such as an
+  // increment, keeps a search without a fault bound from ending. So a long one looks earlier.
+  bool may_look_early = BoundsOf(scenario, options).faults_max == engine::kNoLimit &&
+                        bench->system().MayCompareEnds();
+  std::optional<CheckResult> early;
+  CheckOptions watched = options;
+  watched.keep_going = [&](const engine::Statistics& statistics) {
+    if (statistics.states >= kLongSearchStates && std::exchange(may_look_early, false))
+      early = LostWriteWithOneFault(scenario, options);
+    return !early && (!options.keep_going || options.keep_going(statistics));
+  };
+  CheckResult result = Collector(scenario, watched, *bench).Run();
+  if (!early) return result;
+  if (result.violations.empty()) return *std::move(early);
+  result.ended = engine::Ended::kFirstViolation;
+  return result;
 }
 
 }  // namespace model

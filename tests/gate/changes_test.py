@@ -106,7 +106,8 @@ def test_a_schedule_replays_after_its_jobs_got_other_names(gate, name):
 
 
 def build_the_guides_versions(directory):
-    """Returns the gate with the guide's bug, with its fix, and with its declaration too."""
+    """Returns the gate with the guide's bug, with its fix, with its declaration too, and with a
+    counter in the place of the fix."""
     bug, fix, declaration = re.findall(r"```cpp\n(.*?)```", GUIDE, re.DOTALL)
 
     def edit(file, old, new):
@@ -119,6 +120,7 @@ def build_the_guides_versions(directory):
         "fix": edit(settle, before, fix + before),
         "declared": edit(settle, before, fix + before) + edit(
             "model/catalog/declared_writes.cc", "  return {\n", "  return {\n" + declaration),
+        "counter": edit(settle, before, fix.replace("= job->metadata().name()", '+= "I"') + before),
     }
     (directory / "guide.toml").write_text(
         "".join(f"[[mutant]]\nname = '{name}'\n{text}" for name, text in edits.items()))
@@ -139,11 +141,12 @@ def assert_prints(quoted, printed):
 @pytest.mark.nightly
 @pytest.mark.usefixtures("network")
 def test_the_guide_to_adding_a_write(directory):
-    bug, fix, declared = build_the_guides_versions(directory)
+    bug, fix, declared, counter = build_the_guides_versions(directory)
     violation, change = re.findall(r"\$ \./stopgap gate migration-always\n((?:    .*\n)+)", GUIDE)
     assert_prints(violation, bug.report(1, "gate migration-always"))
     bug.report(1, "gate migration-always --quick")
     assert_prints(change, fix.report(4, "gate migration-always"))
+    assert '"II" instead of "I"' in counter.report(1, "gate migration-always --time-budget 5m")
 
     checkout = directory / "checkout"
     for name in ("docs", "scenarios"):
