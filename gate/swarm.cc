@@ -75,7 +75,12 @@ class Swarm {
     model::WalkCounts counts;
     for (uint64_t at = first; at < end && absl::Now() < deadline_; ++at) {
       const absl::StatusOr<model::Walked> walked = model::RunWalk(SeedAt(at), options_, counts);
-      STOPGAP_CHECK(walked.ok(), walked.status().message());
+      if (!walked.ok()) {
+        reports::WalksReport::Failure& unstarted = *report.add_unstarted();
+        unstarted.set_seed(SeedAt(at));
+        unstarted.set_text(std::string(walked.status().message()));
+        continue;
+      }
       report.set_walks(report.walks() + 1);
       if (walked->failure) {
         reports::WalksReport::Failure& failure = *report.add_failures();
@@ -119,7 +124,7 @@ class Swarm {
         }
         Add(some);
         const bool fails_fast = options_.stop_at_level && !totals_.failures().empty();
-        const bool is_out_of_time = some.walks() == 0;
+        const bool is_out_of_time = some.walks() == 0 && some.unstarted().empty();
         if (fails_fast || is_out_of_time) return false;
       }
       return true;
@@ -135,6 +140,7 @@ class Swarm {
 
   void Add(const reports::WalksReport& some) {
     reports::AddWalks(some, totals_);
+    for (const auto& unstarted : some.unstarted()) FailAt(unstarted.seed(), unstarted.text());
     for (const reports::ChangeReport& change : some.changes())
       changes_.emplace(change.property(), change);
     for (const reports::WalksReport::Failure& failure : some.failures()) {
