@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
@@ -317,7 +318,9 @@ std::string WhereItIsStuck(const ResourceView& view) {
                                               type == api::condition::kReconciliationFailed ||
                                               type == api::condition::kWaitingForLease);
     if (!is_trouble || condition.message().empty()) continue;
-    absl::StrAppend(&text, " (", condition.reason(), ": ", condition.message(), ")");
+    // A semicolon would end the title of the violation.
+    const std::string message = absl::StrReplaceAll(condition.message(), {{"; ", ", "}});
+    absl::StrAppend(&text, " (", condition.reason(), ": ", message, ")");
   }
   return text;
 }

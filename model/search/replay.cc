@@ -382,10 +382,10 @@ const engine::PropertyViolation* ViolationAtTheEnd(const engine::Timeline& timel
 }
 
 // The search tries a restart in every state, so it meets most bugs first in a restarted manager.
-// Returns `path`, which ends in `last`, with a pass of the running manager that violates `property`
-// too. Returns nullopt if there is no such pass.
+// Returns `path`, which ends in `last`, with a pass of the running manager that has the very
+// violation `found`. Returns nullopt if there is no such pass.
 std::optional<engine::Path> WithoutTheRestart(OperatorSystem& system, const engine::Path& path,
-                                              const sim::World& last, Property property) {
+                                              const sim::World& last, const Violation& found) {
   std::vector<OperatorSystem::Step> steps;
   system.Steps(last, steps);
   for (const OperatorSystem::Step& step : steps) {
@@ -393,9 +393,9 @@ std::optional<engine::Path> WithoutTheRestart(OperatorSystem& system, const engi
     engine::Path longer = path;
     longer.entries.push_back(PathOf(system, last, {{.step = step}}).entries.front());
     const engine::Timeline timeline = TimelineOf(engine::Replay(system, longer));
-    const engine::PropertyViolation* violation = ViolationAtTheEnd(timeline, property);
+    const engine::PropertyViolation* violation = ViolationAtTheEnd(timeline, found.property);
     const bool is_in_the_pass = violation != nullptr && violation->event() >= 0;
-    if (is_in_the_pass) return longer;
+    if (is_in_the_pass && violation->text() == api::WithShortDigests(found.text)) return longer;
   }
   return std::nullopt;
 }
@@ -409,7 +409,7 @@ void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
   ReplayDescription description = DescribeReplay(system, replayed, violates);
   const auto* shown = ViolationAtTheEnd(description.timeline, violation.property);
   if (shown != nullptr && shown->after_restart()) {
-    if (const auto longer = WithoutTheRestart(system, path, *replayed.last(), violation.property))
+    if (const auto longer = WithoutTheRestart(system, path, *replayed.last(), violation))
       return AddSchedule(scenario, options, system, *longer, violation);
   }
   description.names.Shorten(description.timeline);

@@ -414,7 +414,7 @@ std::string EffectOf(const sim::WorldStep& step, const sim::World& before,
                      const sim::World& after) {
   if (step.kind() == sim::StepKind::kAdvanceClock) {
     return absl::StrCat(" (", (after.now_ms - before.now_ms) / 1000, " s)",
-                        step.cost > 0 ? " before the others take their next step" : "");
+                        step.cost > 0 ? " while the manager and the cluster stall" : "");
   }
   if (step.Is(sim::RunStep::kPause) && step.cost > 0 && step.As<sim::RunStep>().statements > 0)
     return " and is slow to send the next";

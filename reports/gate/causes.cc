@@ -100,7 +100,10 @@ void AddPrecedingWrite(const engine::Timeline& timeline, int before,
   const bool known = std::any_of(places.begin(), places.end(), [&](const PlaceReport& place) {
     return place.source() == preceding->source();
   });
-  if (!known) places.push_back(*preceding);
+  if (known) return;
+  places.push_back(*preceding);
+  if (places.size() == 1)
+    places.front().set_what("at or before the manager's last write, where " + preceding->what());
 }
 
 // Whether the step is a pass over the resource that hangs. If the hang names none, any pass is.

@@ -18,6 +18,7 @@ constexpr Term kTerms[] = {
      "a detail such as a delay, whose change is reported but is no violation"},
     {"envelope", "", "the labels, annotations and Pod template that a claim fixes for its Job"},
     {"epoch", "", "a token that changes when the Lease is taken anew, or with an upgrade"},
+    {"fence", "fences fenced", "to rewrite a Lease, so that a delayed attempt to take it fails"},
     {"frame", "", "the result that an executor prints to its log"},
     {"harvest", "harvests harvested", "to read a finished Job's result from its log"},
     {"History", "", "the read-only Job that lists the migrations that a database has applied"},
@@ -40,6 +41,7 @@ constexpr Term kTerms[] = {
     {"stage", "stages staged", "to note in the status that the Lease is still to be released"},
     {"unresolved", "", "said of a migration's run whose effect is unknown or partial"},
     {"Verify", "", "the read-only Job that checks a release's signature"},
+    {"what-if", "", "a test script that edits a stored state and checks the operator's response"},
 };
 
 bool IsWordOf(const Term& term, absl::string_view word) {

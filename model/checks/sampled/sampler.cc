@@ -139,7 +139,7 @@ void Sampler::RunWhatIfs(const SentWrite& write, engine::Run& run) {
   const Findings findings = Findings(run).At(write.position).Blaming(run.position().events);
   Report(
       findings.For("edited-states-follow-the-rules"), write.trace.resource,
-      [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, failures);
+      [] { return std::string("in a what-if script, the operator breaks the rule"); }, failures);
   ReportDeviations(findings.For("scripted-details-are-unchanged"), result->found);
 }
 

@@ -15,6 +15,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/fence.h"
+#include "model/catalog/rules.h"
 #include "model/checks/sampled/edited_state.h"
 #include "model/checks/sampled/script.h"
 #include "model/passes/operator_calls.h"
@@ -165,7 +166,8 @@ class Script {
                                       : found && absl::StrContains(*found, value);
     constexpr size_t kShownMax = 160;
     if (holds) return absl::OkStatus();
-    const std::string shown = found.value_or("").substr(0, kShownMax);
+    std::string shown = found.value_or("");
+    if (shown.size() > kShownMax) shown = shown.substr(0, kShownMax) + "...";
     if (!IsDetail(path, value, found.value_or("")))
       return Wrong("it is " + (found ? shown : "absent"));
     const std::map<std::string, const char*> phrases = {
@@ -313,8 +315,12 @@ void WhatIfs::RunScript(const EditedState& start, int what_if_at, int script_at,
     Script script(options_, start, place, result.found, describing ? &events : nullptr);
     if (const absl::Status status = script.Run(text); !status.ok()) {
       if (result.found.wrong().empty()) result.failed_run = std::move(events);
+      const Named* rule = FindIn(Rules(), place.rule);
+      const std::string demand =
+          rule == nullptr ? "" : absl::StrCat(". The rule: ", rule->definition);
       return result.found.Expect(
-          absl::StrCat(place.rule, "; at ", status.message(), ", in ", place.source), false);
+          absl::StrCat(place.rule, "; at ", status.message(), ", in ", place.source, demand),
+          false);
     }
     if (const std::optional<std::string> hook = script.UnusedHook()) {
       errors_.insert(absl::StrCat(place.source, ": `", *hook,
