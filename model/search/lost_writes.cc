@@ -328,6 +328,21 @@ LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pas
   return {later->end, course.had_unknown_outcome || later->had_unknown_outcome};
 }
 
+// Returns whether the pass over `resource` in `start` belongs to a reading, while the resource does
+// not read at all at the end of `course`, as when its realm is contested. The next refresh, which
+// may repeat the writes of that pass, is then still to come.
+bool LostWrites::AwaitsItsRefresh(const sim::World& start, const api::Key& resource,
+                                  Course course) {
+  const api::ActiveOperation* claim = guarantees::ResourceAt(start, resource).claim;
+  const bool is_reading = claim != nullptr && claim->type() != api::operation::kApply;
+  if (!is_reading || course.end->state.Find(resource) == nullptr) return false;
+  bool has_refreshed = false;
+  AfterARefresh(course, [&](const PassRecord& record) {
+    has_refreshed |= guarantees::ResourceAt(record.end, resource).claim != nullptr;
+  });
+  return !has_refreshed;
+}
+
 // Returns the places whose value measures time, and differs by no more than the fault has delayed
 // the run. `start` is the state before the pass, and the others are those after it. To learn how
 // fast a value grows, this delays the run without the fault, before or after its pass.
@@ -435,6 +450,8 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
     return one.fact.kind == StoredFact::Kind::kHasValue && durations.contains(one.fact.place);
   });
   if (differences.empty()) return {kNotComparable};
+  // The run without the fault decides, because the lost write may be what ends the refreshes.
+  if (AwaitsItsRefresh(state, record.trace.resource, plain)) return {kNotComparable};
 
   const StoredFact& fact = differences.front().fact;
   std::optional<engine::Event> write = WriteOf(reference_pass, {fact.place, fact.other});

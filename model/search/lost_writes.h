@@ -27,8 +27,8 @@ namespace model {
 struct EndComparison {
   enum class Kind {
     kSame,
-    // The outcomes differ, a run does not end, the pass has paused, only durations differ, or a
-    // Warning about the failed request names the object that differs.
+    // The outcomes differ, a run does not end, the pass has paused, only durations differ, a
+    // refresh is held back, or a Warning about the failed request names the object that differs.
     kNotComparable,
     kLost,
   };
@@ -74,6 +74,8 @@ class LostWrites {
   sim::World Take(const sim::World& state, const OperatorSystem::Step& step, const OnPass& on_pass);
   Course Follow(sim::World state, uint64_t order, const OnPass& on_pass = nullptr);
   Course AfterARefresh(Course course, const OnPass& on_pass = nullptr);
+  bool AwaitsItsRefresh(const sim::World& start, const lifecycle::api::Key& resource,
+                        Course course);
   std::set<FactPlace> PlacesExplainedByDelay(const sim::World& start, const sim::World& plain,
                                              const sim::World& faulted);
   std::optional<engine::Event> WriteOf(const TakenPass& reference,

@@ -32,7 +32,8 @@ enum class Feature {
   kDeclaredKeyForEachRun,
   kVersionOnce,    // Like the first, but the value is a date that stands for the last version.
   kConditionOnce,  // Like the first, but it sets a condition.
-  kDurationOnce,   // Like the first, but the value is the time that the run took.
+  kReceiptAfterEachHistory,  // Only the passes that retire a History write it.
+  kDurationOnce,             // Like the first, but the value is the time that the run took.
   kDurationInEveryPass,
   kDurationAfterAPlaceholder,  // Like kDurationOnce, but the value is "running" until then.
   kOverwritesLastRun,          // Instead of a receipt, it renames the Job in status.lastRun.
@@ -67,6 +68,9 @@ bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrati
   const bool is_applying = after.active_operation().type() == api::operation::kApply;
   if (feature == Feature::kDurationAfterAPlaceholder && is_applying) return true;
   if (after.last_run().outcome() != api::run_outcome::kApplied) return false;
+  if (feature == Feature::kReceiptAfterEachHistory)
+    return before.active_operation().type() == api::operation::kHistory &&
+           !after.has_active_operation();
   const bool retires_apply =
       before.active_operation().type() == api::operation::kApply && !after.has_active_operation();
   const bool refreshes =
@@ -240,6 +244,13 @@ TEST(NewWriteTest, AMissingDurationIsAViolation) {
 
 TEST(NewWriteTest, AWriteThatTheNextRefreshRepeatsIsOnlyDelayed) {
   EXPECT_EQ(ViolationsText(CheckFeature(Feature::kReceiptAtEachRefresh)), "");
+}
+
+// Its migration ends with a contested realm, and reads nothing until that changes.
+TEST(NewWriteTest, OnlyAWriteOfAReadingCanAwaitARefreshThatIsHeldBack) {
+  const LoadedScenario scenario = LoadNamedScenario("scenarios", "schema-old-census").value();
+  EXPECT_EQ(ViolationsText(CheckFeature(Feature::kReceiptAfterEachHistory, scenario)), "");
+  ExpectViolation(CheckFeature(Feature::kReceiptOnce, scenario), "the run ends without");
 }
 
 TEST(NewWriteTest, TheScheduleOfALostWriteFailsUntilTheBugIsFixed) {
