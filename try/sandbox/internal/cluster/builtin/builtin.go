@@ -43,8 +43,8 @@ type Config struct {
 	Now     func() time.Time
 	Store   Store
 	Kinds   Kinds
-	// Send makes a request as an administrator.
-	Send    func(method, uri, contentType string, body []byte) (code int, response []byte, err error)
+	// Send makes a request as a user with at most one group; see upstream.Client.As.
+	Send    func(user, group, method, uri, contentType string, body []byte) (code int, response []byte, err error)
 	Kubelet Kubelet
 	Manager *manager.Manager // nil unless the real kube-controller-manager runs
 }
@@ -84,7 +84,7 @@ func (c *Cluster) optionsFor(podPeriod time.Duration) controllers.Options {
 func (c *Cluster) perform(act *controllers.Act) (code int, response []byte, err error) {
 	act.Resource = c.servedResource(act)
 	method, path, contentType := act.HTTP()
-	code, response, err = c.config.Send(method, path, contentType, act.Body)
+	code, response, err = c.config.Send(act.User.Name, act.User.Group, method, path, contentType, act.Body)
 	if err != nil {
 		return 0, nil, fmt.Errorf("the %s's request to %s %s: %w", act.Actor, act.Verb, path, err)
 	}

@@ -62,7 +62,7 @@ func (f *fixture) Observe() bool {
 	return false
 }
 
-func (f *fixture) send(method, uri, _ string, body []byte) (int, []byte, error) {
+func (f *fixture) send(_, _, method, uri, _ string, body []byte) (int, []byte, error) {
 	f.requests = append(f.requests, method+" "+uri+" "+string(body))
 	if method == http.MethodDelete {
 		name := uri[strings.LastIndex(uri, "/")+1:]

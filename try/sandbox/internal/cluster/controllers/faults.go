@@ -144,7 +144,9 @@ func Eviction(pod *unstructured.Unstructured) *Act {
 
 // ForcedDeletion returns the request with which the cluster removes the Pod of a node that no longer exists.
 func ForcedDeletion(pod *unstructured.Unstructured) *Act {
-	return (&state{}).remove(newObject(pod), fields{"gracePeriodSeconds": 0})
+	act := (&state{}).remove(newObject(pod), fields{"gracePeriodSeconds": 0})
+	act.User = SystemAccount("pod-garbage-collector")
+	return act
 }
 
 // Failure returns the request with which a kubelet that is short of memory ends a running Pod.
@@ -153,7 +155,9 @@ func Failure(stored *unstructured.Unstructured, options Options) *Act {
 	const killed = 137
 	w, pod := &state{options: options}, newObject(stored)
 	why := fields{"reason": evictedReason, "message": "The node was low on resource: memory."}
-	return w.patchStatus(pod, merged(endedStatus(w, pod, killed), why))
+	act := w.patchStatus(pod, merged(endedStatus(w, pod, killed), why))
+	act.User = kubelet.userFor(act)
+	return act
 }
 
 // IsPod reports whether an object is one of Kubernetes' own Pods.

@@ -27,6 +27,7 @@ import (
 // preconditions. After a conflict, call Next again with the current objects.
 type Act struct {
 	Actor       string // for reports: "kubelet", "garbage collector"
+	User        User
 	Verb        string // create, update, patch, delete or RunVerb
 	Resource    schema.GroupVersionResource
 	Kind        string
@@ -123,7 +124,7 @@ func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 			continue
 		}
 		if act := r.next(w); w.isDue(act) {
-			act.Actor = r.actor
+			act.Actor, act.User = r.actor, r.userFor(act)
 			return act, w.err
 		}
 	}

@@ -196,8 +196,16 @@ func (c *Client) Share() {
 
 // Admin makes a request as an administrator, and returns the status and the body in JSON.
 func (c *Client) Admin(method, uri, contentType string, body []byte) (int, []byte, error) {
+	return c.As("", "", method, uri, contentType, body)
+}
+
+// As is like Admin for a user as in Request.User. The group may be empty.
+func (c *Client) As(user, group, method, uri, contentType string, body []byte) (int, []byte, error) {
 	header := http.Header{"Content-Type": {contentType}, "Accept": {"application/json"}}
-	response := c.Do(&Request{Method: method, URI: uri, Body: body, Header: header})
+	if group != "" {
+		header.Set(transport.ImpersonateGroupHeader, group)
+	}
+	response := c.Do(&Request{Method: method, URI: uri, Body: body, Header: header, User: user})
 	if response.Code == http.StatusBadGateway {
 		return 0, nil, fmt.Errorf("the API server: %s", response.Body)
 	}

@@ -24,8 +24,10 @@ func (p *Proxy) writeOfManager(q *request) *response {
 		return errorResponse(APIError(http.StatusForbidden, metav1.StatusReasonForbidden, "the sandbox does not store these Events"))
 	}
 	name, generateName := upstream.NameIn(q.Payload)
+	account := path.Base(q.UserAgent()) // the header ends like "/job-controller"
 	act := &controllers.Act{
-		Actor:       strings.ReplaceAll(path.Base(q.UserAgent()), "-", " "), // the header ends like "/job-controller"
+		Actor:       strings.ReplaceAll(account, "-", " "),
+		User:        controllers.SystemAccount(account),
 		Verb:        q.verb(),
 		Resource:    q.resource(),
 		Kind:        path.Base(q.kind),
@@ -34,5 +36,6 @@ func (p *Proxy) writeOfManager(q *request) *response {
 		Subresource: info.Subresource,
 		Body:        q.Payload,
 	}
+	q.user = act.User.Name
 	return p.Manager.Hold(act, generateName, func() *response { return p.Upstream.Do(q.upstream()) })
 }

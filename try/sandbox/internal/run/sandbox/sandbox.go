@@ -222,6 +222,9 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 		return err
 	}
 	s.upstream.Server = s.server
+	if err := builtin.GrantPermissions(s.server); err != nil {
+		return err
+	}
 	return s.openProxy()
 }
 

@@ -155,7 +155,7 @@ func (u *setUp) prepareStubs() error {
 		Now:     s.world.Now,
 		Store:   s.snapshots,
 		Kinds:   s.kinds,
-		Send:    s.upstream.Admin,
+		Send:    s.upstream.As,
 		Kubelet: s.kubelet,
 		Manager: manager,
 	})
