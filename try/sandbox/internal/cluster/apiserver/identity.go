@@ -1,7 +1,6 @@
 package apiserver
 
 import (
-	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -53,15 +52,7 @@ func (s *Server) Kubeconfig() (string, error) {
 	return file, os.WriteFile(file, []byte(s.KubeconfigAt(s.address)), 0o600)
 }
 
-// KubeconfigAt returns an administrator's kubeconfig for a loopback address that leads to Address.
+// KubeconfigAt returns an administrator's kubeconfig for a loopback address that leads to the server.
 func (s *Server) KubeconfigAt(address string) string {
 	return fmt.Sprintf(adminKubeconfig, address, base64.StdEncoding.EncodeToString(s.options.Authority.Certificate), s.token)
 }
-
-// Authenticates reports whether a request has the token of KubeconfigAt.
-func (s *Server) Authenticates(q *http.Request) bool {
-	return subtle.ConstantTimeCompare([]byte(q.Header.Get("Authorization")), []byte("Bearer "+s.token)) == 1
-}
-
-// Address returns the HOST:PORT at which kube-apiserver listens.
-func (s *Server) Address() string { return s.address }

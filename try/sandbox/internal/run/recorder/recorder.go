@@ -6,14 +6,10 @@ package recorder
 
 import (
 	"cmp"
-	"crypto/tls"
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"path"
 	"regexp"
 	"strings"
@@ -24,7 +20,6 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
-	"stopgap.dev/sandbox/internal/cluster/pki"
 	"stopgap.dev/sandbox/internal/cluster/upstream"
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -32,12 +27,11 @@ import (
 
 // Config connects a Recorder to a run.
 type Config struct {
-	Socket    string // the path at which to listen
-	Authority *pki.Authority
-	Upstream  *upstream.Client
-	Kinds     *apiserver.Kinds
-	Objects   func() []*unstructured.Unstructured
-	Out       *protocol.Writer // receives the steps
+	Socket   string // the path at which to listen
+	Upstream *upstream.Client
+	Kinds    *apiserver.Kinds
+	Objects  func() []*unstructured.Unstructured
+	Out      *protocol.Writer // receives the steps
 
 	BeforeWrite func()
 	Record      func(*protocol.WriteRecord)
@@ -59,20 +53,10 @@ type clientRequest struct {
 
 // Start serves the API with TLS until the sandbox exits.
 func Start(c Config) (*Recorder, error) {
-	certificate, key, err := c.Authority.Certify("kube-apiserver")
-	if err != nil {
-		return nil, fmt.Errorf("issuing the recorder's certificate: %w", err)
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return nil, fmt.Errorf("loading the recorder's certificate: %w", err)
-	}
-	listener, err := net.Listen("unix", c.Socket)
-	if err != nil {
+	r := &Recorder{config: c, requests: make(chan *clientRequest)}
+	if err := c.Upstream.Server.ServeAdmin(c.Socket, r.handler()); err != nil {
 		return nil, fmt.Errorf("serving the recorded client: %w", err)
 	}
-	r := &Recorder{config: c, requests: make(chan *clientRequest)}
-	go http.Serve(tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{pair}}), r.handler())
 	return r, nil
 }
 
@@ -97,16 +81,8 @@ func (r *Recorder) ServeWaiting() bool {
 
 // handler runs in the goroutines of an HTTP server.
 func (r *Recorder) handler() http.HandlerFunc {
-	server := r.config.Upstream.Server
-	target, _ := url.Parse(apiserver.URL)
-	watches := httputil.NewSingleHostReverseProxy(target)
-	watches.Transport = server.Client.Transport
-	watches.FlushInterval = -1 // after each write
+	watches := r.config.Upstream.Server.Relay()
 	return func(w http.ResponseWriter, in *http.Request) {
-		if !server.Authenticates(in) {
-			http.Error(w, "the token in KUBECONFIG is required", http.StatusUnauthorized)
-			return
-		}
 		info, parseErr := proxy.Parse(in)
 		body, readErr := io.ReadAll(in.Body)
 		if err := cmp.Or(parseErr, readErr); err != nil {

@@ -319,7 +319,6 @@ func (r *run) awaitClient() {
 		var err error
 		r.recorder, err = recorder.Start(recorder.Config{
 			Socket:      socketIn(s.dir),
-			Authority:   s.authority,
 			Upstream:    s.upstream,
 			Kinds:       s.kinds,
 			Objects:     s.snapshots.Objects,

@@ -28,11 +28,9 @@ func (s *sandbox) pause(q *protocol.PauseRequest) error {
 	if err := s.snapshots.Restore(state); err != nil {
 		return err
 	}
-	listener, err := net.Listen("unix", socketIn(s.dir))
-	if err != nil {
+	if err := s.server.ServeAdmin(socketIn(s.dir), s.server.Relay()); err != nil {
 		return fmt.Errorf("serving the snapshot: %w", err)
 	}
-	go splice(listener, "tcp", s.server.Address())
 	s.out.Send(&protocol.Paused{Address: q.Address, Kubeconfig: s.server.KubeconfigAt(q.Address)})
 	return nil
 }
@@ -45,14 +43,14 @@ func Forward(dir string, in io.Reader, out *protocol.Writer) error {
 		return fmt.Errorf("opening a port for the paused sandbox: %w", err)
 	}
 	defer listener.Close()
-	go splice(listener, "unix", socketIn(dir))
+	go splice(listener, socketIn(dir))
 	out.Send(&protocol.Paused{Address: listener.Addr().String()})
 	_, err = io.Copy(io.Discard, in)
 	return err
 }
 
-// splice connects each client of listener to address.
-func splice(listener net.Listener, network, address string) {
+// splice connects each client of listener to a Unix socket.
+func splice(listener net.Listener, socket string) {
 	for {
 		client, err := listener.Accept()
 		if err != nil {
@@ -60,7 +58,7 @@ func splice(listener net.Listener, network, address string) {
 		}
 		go func() {
 			defer client.Close()
-			server, err := net.Dial(network, address)
+			server, err := net.Dial("unix", socket)
 			if err != nil {
 				return
 			}
