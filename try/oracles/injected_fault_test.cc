@@ -104,6 +104,14 @@ TEST(InjectedFaultTest, AFamilyMatchesItsMembers) {
   EXPECT_FALSE(Fits("{kind: [watches]}", {RejectedStatusWrite()}));
 }
 
+TEST(WriteLabelTest, NamesTheDeletionOfACollection) {
+  WriteTarget write;
+  write.set_verb("delete");
+  write.set_kind("Pod");
+  write.set_namespace_("shop");
+  EXPECT_THAT(LabelOf(write), testing::StartsWith("delete each matching Pod in shop"));
+}
+
 TEST(WriteLabelTest, CallsAnEvictionAnEviction) {
   WriteTarget write;
   write.set_verb("create");

@@ -34,6 +34,10 @@ std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "change" && write.subresource() == "volume")
     return "a change to its persistent files";
   if (write.verb() == "change") return "a change to external state";
+  if (write.verb() == "delete" && write.name().empty()) {
+    return absl::StrCat("delete each matching ", write.kind(),
+                        write.namespace_().empty() ? "" : " in ", write.namespace_());
+  }
   const std::string object = absl::StrCat(write.kind(), " ", write.namespace_(),
                                           write.namespace_().empty() ? "" : "/", write.name());
   if (write.subresource() == "eviction") return absl::StrCat("evict ", object);
