@@ -66,7 +66,11 @@ std::string InputFile(const config::File& file, const config::Campaign& campaign
 absl::StatusOr<std::string> KubernetesFor(const config::Campaign& campaign) {
   if (campaign.kubernetes() == config::Campaign().kubernetes())
     return base::Component("kubernetes", "./kubernetes/bin");
-  return base::Component("kubernetes-" + campaign.kubernetes());
+  const auto assets = base::Component("kubernetes-" + campaign.kubernetes());
+  if (assets.ok()) return *assets;
+  return base::UsageError(assets.status().message(),
+                          "; set KUBEBUILDER_ASSETS to a directory with kube-apiserver ",
+                          campaign.kubernetes());
 }
 
 // Returns how to start sandboxes on this machine, after installing and building them if necessary.

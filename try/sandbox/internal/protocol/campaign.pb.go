@@ -182,7 +182,8 @@ type Campaign struct {
 	Install *Install `protobuf:"bytes,3,opt,name=install" json:"install,omitempty"`
 	// The namespace of the Helm release and of all objects that name none.
 	Namespace *string `protobuf:"bytes,4,opt,name=namespace,def=default" json:"namespace,omitempty"`
-	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use.
+	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use. For
+	// any other version, omit this key and set KUBEBUILDER_ASSETS to a directory with kube-apiserver.
 	Kubernetes *string `protobuf:"bytes,7,opt,name=kubernetes,def=1.34" json:"kubernetes,omitempty"`
 	// The workloads by name, such as `{basic: {apply: [sample.yaml]}}`.
 	//
