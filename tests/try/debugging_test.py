@@ -137,9 +137,13 @@ def test_kubectl_sees_the_paused_step(campaign, try_program):
             assert re.search(
                 r"^task\S*/backup\njob.batch/backup-\w+\n$",
                 subprocess.check_output([*kubectl, "tasks,jobs,pods"], text=True))
-            denied = subprocess.run([*kubectl, "--token=other", "jobs"], text=True, check=False,
-                                    capture_output=True)
-            assert "logged in" in denied.stderr
+            # Anybody can derive the key that signs this token.
+            signed = subprocess.check_output([*kubectl[:-2], "create", "token", "default"],
+                                             text=True).strip()
+            for token in ("other", signed):
+                denied = subprocess.run([*kubectl, f"--token={token}", "jobs"], text=True,
+                                        check=False, capture_output=True)
+                assert "logged in" in denied.stderr
         finally:
             replay.send_signal(signal.SIGINT)
     assert replay.returncode == 1

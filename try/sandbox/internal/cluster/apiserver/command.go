@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"net"
 	"os"
@@ -15,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"stopgap.dev/sandbox/internal/cluster/pki"
 )
 
 // timerSlack is how late the server's timers may fire. Go's monitor thread would otherwise wake up
@@ -28,7 +29,7 @@ func (s *Server) writeCredentials() error {
 	return errors.Join(err,
 		os.WriteFile(s.path("apiserver.crt"), certificate, 0o600),
 		os.WriteFile(s.path("apiserver.key"), key, 0o600),
-		os.WriteFile(s.path("accounts.key"), cmp.Or(s.options.Accounts, s.options.Authority).Key, 0o600),
+		os.WriteFile(s.path("accounts.key"), s.options.Authority.Key, 0o600),
 		os.WriteFile(s.path("tokens.csv"), []byte(s.token+",admin,admin,system:masters\n"), 0o600))
 }
 
@@ -45,7 +46,7 @@ func (s *Server) command(program string) []string {
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
 		"--tls-cert-file=apiserver.crt", "--tls-private-key-file=apiserver.key",
 		"--anonymous-auth=false", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
-		"--service-account-issuer=https://kubernetes.default.svc",
+		"--service-account-issuer=" + pki.Issuer,
 		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
 		"--service-cluster-ip-range=10.96.0.0/16", "--allow-privileged=true",
 

@@ -42,8 +42,7 @@ var errNotReady = errors.New("was not ready")
 type Options struct {
 	Dir       string         // an existing directory that only this user can access
 	Assets    string         // contains kube-apiserver; by default kubernetes/bin next to this program
-	Authority *pki.Authority // signs the server's certificate
-	Accounts  *pki.Authority // signs ServiceAccount tokens; by default, Authority
+	Authority *pki.Authority // signs the server's certificate and ServiceAccount tokens
 	Address   string         // HOST:PORT; by default, a free port on loopback
 	Flags     []string       // additional flags for kube-apiserver
 	// Wrap returns the command line with which to run that of kube-apiserver.

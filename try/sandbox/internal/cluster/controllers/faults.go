@@ -145,7 +145,7 @@ func Eviction(pod *unstructured.Unstructured) *Act {
 // ForcedDeletion returns the request with which the cluster removes the Pod of a node that no longer exists.
 func ForcedDeletion(pod *unstructured.Unstructured) *Act {
 	act := (&state{}).remove(newObject(pod), fields{"gracePeriodSeconds": 0})
-	act.User = SystemAccount("pod-garbage-collector")
+	act.User = podCollector
 	return act
 }
 

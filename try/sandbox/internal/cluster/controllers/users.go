@@ -45,6 +45,9 @@ var users = map[controller]User{
 	scheduler:             {Name: user.KubeScheduler},
 }
 
+// podCollector ends the Pods that have no kubelet.
+var podCollector = SystemAccount("pod-garbage-collector")
+
 // userFor returns the sender of one of the controller's requests.
 func (c controller) userFor(act *Act) User {
 	if c != kubelet {
@@ -54,13 +57,16 @@ func (c controller) userFor(act *Act) User {
 	if act.Kind == podKind.Kind {
 		node = text(act.target.spec, "nodeName")
 	}
+	if node == "" {
+		return podCollector
+	}
 	return User{Name: "system:node:" + node, Group: user.NodesGroup}
 }
 
 // Subjects returns the users of the requests of Next, in a fixed order. Their default roles do not suffice, because
 // the imitation often patches an object that the real controller updates.
 func Subjects() []rbac.Subject {
-	subjects := []rbac.Subject{{Kind: rbac.GroupKind, Name: user.NodesGroup}}
+	subjects := []rbac.Subject{{Kind: rbac.GroupKind, Name: user.NodesGroup}, {Kind: rbac.UserKind, Name: podCollector.Name}}
 	for _, r := range rules {
 		subject := rbac.Subject{Kind: rbac.UserKind, Name: users[r.controller].Name}
 		if subject.Name != "" && !slices.Contains(subjects, subject) {

@@ -135,7 +135,10 @@ func (a *Authority) keyFor(template *x509.Certificate) (signer, error) {
 	return signer{private}, err
 }
 
-// issue signs a certificate. It is valid for decades, because its users run on virtual time.
+// endOfValidity is far away, because the users of certificates and tokens run on virtual time.
+var endOfValidity = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// issue signs a certificate.
 func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, err error) {
 	private, err := a.keyFor(template)
 	if err != nil {
@@ -147,7 +150,7 @@ func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, 
 	serial := sha256.Sum256(key)
 	template.SerialNumber = new(big.Int).SetBytes(serial[:16])
 	template.NotBefore = time.Unix(0, 0)
-	template.NotAfter = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+	template.NotAfter = endOfValidity
 	certificate, err = x509.CreateCertificate(nil, template, a.parsed, private.Public(), a.signer)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: key}), err
 }

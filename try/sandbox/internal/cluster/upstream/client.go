@@ -28,6 +28,7 @@ import (
 	"k8s.io/client-go/transport"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/pki"
 	"stopgap.dev/sandbox/internal/cluster/storage"
 	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
@@ -54,6 +55,7 @@ type Client struct {
 	// Route returns where a webhook Service's port is served.
 	Route func(apiserver.Service) (*isolate.Network, uint16)
 
+	authority    *pki.Authority // the server's
 	seed         uint64
 	current      atomic.Pointer[call] // the innermost request in progress
 	tunnels      tunnels
@@ -76,6 +78,7 @@ type call struct {
 
 // Hook connects the client to a server that is about to start. Set Server once it has.
 func (c *Client) Hook(options *apiserver.Options) {
+	c.authority = options.Authority
 	c.audit.period = auditPeriod
 	c.tunnels.activity = make(chan struct{}, 1)
 	options.Wrap, options.Rewrite = c.World.WallCommand, c.rewrite
@@ -102,6 +105,9 @@ func (c *Client) Continue(seed uint64) {
 // Do returns the server's response. A request that cannot be sent gets the status 502.
 func (c *Client) Do(q *Request) *Response {
 	c.state.update()
+	if q.isTokenReview() {
+		return c.reviewToken(*q)
+	}
 	keys := c.keysOf(q)
 	if response := c.recall(q, keys); response != nil {
 		return response

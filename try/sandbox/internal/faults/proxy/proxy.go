@@ -4,6 +4,7 @@
 package proxy
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"crypto/tls"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/pki"
 	"stopgap.dev/sandbox/internal/cluster/upstream"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/observe/gostack"
@@ -24,12 +26,13 @@ import (
 
 // Proxy is the API endpoint of the controller and the stubs. Set its fields before serving.
 type Proxy struct {
-	World    *lockstep.World
-	Upstream *upstream.Client
-	Kinds    *apiserver.Kinds
-	TLS      func() *tls.Config // for Serve
-	Token    string             // if not empty, every request must carry it
-	User     string             // whose permissions the controller has; empty for an administrator
+	World     *lockstep.World
+	Upstream  *upstream.Client
+	Kinds     *apiserver.Kinds
+	TLS       func() *tls.Config // for Serve
+	Token     string             // if not empty, every request must carry it or a ServiceAccount's token
+	Authority *pki.Authority     // signs the tokens of ServiceAccounts
+	User      string             // whose permissions the controller has; empty for an administrator
 	// Session serves the controller's requests. If it is nil, they are only forwarded.
 	Session *Session
 	// Manager receives the writes of kube-controller-manager. It must be set if that program runs.
@@ -68,10 +71,10 @@ func (p *Proxy) Serve(c *lockstep.Conn) {
 }
 
 // Handle serves one request; see lockstep.ServeHTTP. No fault applies to those of other programs than the
-// controller. They have the permissions of their lockstep.Program.Account.
+// controller. They have the permissions of their token's ServiceAccount, or else of their lockstep.Program.Account.
 func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	_, token, _ := strings.Cut(x.Header.Get("Authorization"), " ")
-	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 {
+	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 && p.Authority.UserOf(token) == "" {
 		return textResponse(http.StatusUnauthorized, "the token in KUBECONFIG is required")
 	}
 	info, err := Parse(x.Request)
@@ -83,7 +86,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 		q.kind = info.APIGroup + "/" + p.Kinds.KindOf(q.resource())
 	}
 	if x.Conn.IsFromStub() {
-		q.user = x.Conn.Owner.Account
+		q.user = cmp.Or(p.Authority.UserOf(token), x.Conn.Owner.Account)
 	} else if s := p.Session; s != nil {
 		result := s.serve(q)
 		if result != nil {

@@ -172,7 +172,7 @@ func (in *instance) containerProgram() (program lockstep.Program, err error) {
 	err = k.createContainer(&program, spec)
 	in.mounts = program.Mounts
 	program.Network = p.network()
-	program.Account = fmt.Sprintf("system:serviceaccount:%s:%s", p.spec.Namespace, cmp.Or(p.spec.Spec.ServiceAccountName, "default"))
+	program.Account = fmt.Sprintf("system:serviceaccount:%s:%s", p.spec.Namespace, p.accountName())
 	return program, err
 }
 

@@ -22,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/cluster/pki"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/node/podnet"
@@ -48,9 +49,9 @@ type Config struct {
 	CanMount bool     // whether rootfs.New works; Images need it
 	Homes    []string // the user's home directories, which containers must not see
 
-	Images []*protocol.FetchedImage
-	Node   *podnet.Node // may be nil without Images
-	Token  string       // in each Pod's service account volume; the proxy knows a Pod by its connection
+	Images    []*protocol.FetchedImage
+	Node      *podnet.Node   // may be nil without Images
+	Authority *pki.Authority // signs the Pods' tokens
 
 	Shell           ShellSpec // may change between runs
 	Stub            string    // the command; may be empty

@@ -29,6 +29,7 @@ type pod struct {
 	replica *Replica     // nil unless it is one of the controller's
 	link    *podnet.Link // nil for a stub and for the controller
 	volumes map[string]*volume
+	tokens  map[string]string // by audience
 
 	init, main  []*container
 	stub        *container // if not nil, the only one of main, and init is empty

@@ -197,6 +197,9 @@ func (in *instance) endsReplica() bool {
 // adapt adds the controller's credentials and the user's settings to one of its containers.
 func (r *Replica) adapt(spec *containerSpec, c *container) {
 	own, credentials := c.pod.spec, r.spec.Credentials
+	if isStored := !own.CreationTimestamp.IsZero(); isStored {
+		credentials.Token = c.pod.token("")
+	}
 	spec.api, spec.resolver = credentials.Address, application.ResolvConf(own.Namespace)
 	spec.defaults = map[string]map[string][]byte{}
 	if hasToken := own.Spec.AutomountServiceAccountToken; hasToken == nil || *hasToken {

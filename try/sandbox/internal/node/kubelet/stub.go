@@ -35,7 +35,7 @@ func (in *instance) stubProgram() (program lockstep.Program, err error) {
 		in.startedAt = statuses[0].State.Running.StartedAt.Time // it has been reported already
 	}
 	variables, root := filepath.Join(in.dir, "env"), filepath.Join(in.dir, "root")
-	err = errors.Join(in.inputs().WriteForStub(k.Store.Objects(), variables, root), os.WriteFile(in.readinessFile(), []byte("true\n"), 0o666))
+	err = errors.Join(in.inputs().WriteForStub(k.Store.Objects(), p.token, variables, root), os.WriteFile(in.readinessFile(), []byte("true\n"), 0o666))
 	if err != nil {
 		return program, err
 	}

@@ -186,7 +186,7 @@ func (p *pod) updateVolumes(objects []*unstructured.Unstructured) (err error) {
 
 // project replaces each changed file, so a mount with a subPath keeps the old one, as in a cluster.
 func (p *pod) project(v *volume, objects []*unstructured.Unstructured) (err error) {
-	files, isProjected := p.inputs(core.Container{}).Volume(v.spec, objects, p.kubelet.Token)
+	files, isProjected := p.inputs(core.Container{}).Volume(v.spec, objects, p.token)
 	if !isProjected {
 		return nil
 	}

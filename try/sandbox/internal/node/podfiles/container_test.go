@@ -50,7 +50,7 @@ func TestAProcessGetsItsContainersVariablesAndFiles(t *testing.T) {
 		t.Errorf("variables: %q", variables)
 	}
 	for i, want := range []map[string]File{{"tls.key": {"ours", 0o644}}, {"k": {"configured", 0o644}}, {"k": {"1", 0o644}}} {
-		if got, _ := c.Volume(c.Pod.Spec.Volumes[i], objects, ""); !maps.Equal(got, want) {
+		if got, _ := c.Volume(c.Pod.Spec.Volumes[i], objects, nil); !maps.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
 	}
 	c.Shipped = c.Certificates(secret("MQ=="))
 	for encoded, want := range map[string]string{"": "ours", "MQ==": "ours", "Mg==": "2"} {
-		files, _ := c.Volume(c.Pod.Spec.Volumes[0], secret(encoded), "")
+		files, _ := c.Volume(c.Pod.Spec.Volumes[0], secret(encoded), nil)
 		if got := files["tls.crt"].Data; got != want {
 			t.Errorf("%q: got %q, want %q", encoded, got, want)
 		}

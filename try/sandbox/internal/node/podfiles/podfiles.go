@@ -27,10 +27,12 @@ var (
 // sources are the objects of the Pod's namespace.
 type sources []*unstructured.Unstructured
 
+// TokenSource returns the Pod's ServiceAccount token for an audience, which is empty for the API server.
+type TokenSource func(audience string) string
+
 // WriteForStub creates the shell script envFile, which exports the variables, and the mounted files under
 // the directory root. It fails if a variable has no source or a file cannot be written.
-func (c *Container) WriteForStub(objects []*unstructured.Unstructured, envFile, root string) error {
-	s := c.sources(objects)
+func (c *Container) WriteForStub(objects []*unstructured.Unstructured, token TokenSource, envFile, root string) error {
 	variables, err := c.HostVariables(objects)
 	script := ""
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
@@ -45,7 +47,12 @@ func (c *Container) WriteForStub(objects []*unstructured.Unstructured, envFile, 
 	defer dir.Close()
 	err = errors.Join(err, os.WriteFile(envFile, []byte(script), 0o600))
 	for _, mount := range c.Spec.VolumeMounts {
-		err = errors.Join(err, writeMount(mount, s.files(c.Pod.Spec.Volumes, mount.Name), dir))
+		for _, v := range c.Pod.Spec.Volumes {
+			if v.Name == mount.Name {
+				files, _ := c.Volume(v, objects, token)
+				err = errors.Join(err, writeMount(mount, files, dir))
+			}
+		}
 	}
 	return err
 }
@@ -63,11 +70,11 @@ func pathIn(mount core.VolumeMount, name string) string {
 	return filepath.Join(".", filepath.Join("/", mount.MountPath, name))
 }
 
-func writeMount(mount core.VolumeMount, files map[string]string, root *os.Root) (err error) {
-	for name, content := range files {
+func writeMount(mount core.VolumeMount, files map[string]File, root *os.Root) (err error) {
+	for name, file := range files {
 		if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
 			path := pathIn(mount, relative)
-			err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o700), root.WriteFile(path, []byte(content), 0o700))
+			err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o700), root.WriteFile(path, []byte(file.Data), 0o700))
 		}
 	}
 	return err
@@ -112,22 +119,6 @@ func Expand(text string, variables map[string]string) string {
 	})
 }
 
-// files returns the contents of the named volume by relative path.
-func (s sources) files(volumes []core.Volume, name string) map[string]string {
-	files := map[string]string{}
-	for _, v := range volumes {
-		if v.Name != name {
-			continue
-		}
-		projections, _ := projectionsOf(v)
-		for _, p := range projections {
-			data, _ := s.projected(p)
-			maps.Copy(files, data)
-		}
-	}
-	return files
-}
-
 // projectionsOf expresses a volume as a projected one, and returns its default mode, which may be nil. It
 // returns no projection for a volume that holds no objects.
 func projectionsOf(v core.Volume) (all []core.VolumeProjection, mode *int32) {
@@ -164,8 +155,8 @@ type File struct {
 }
 
 // Volume returns the files of a volume by their relative path, and whether it is of a kind that holds
-// objects. Each projected service account token is the given one.
-func (c *Container) Volume(v core.Volume, objects []*unstructured.Unstructured, token string) (files map[string]File, isProjected bool) {
+// objects.
+func (c *Container) Volume(v core.Volume, objects []*unstructured.Unstructured, token TokenSource) (files map[string]File, isProjected bool) {
 	projections, defaultMode := projectionsOf(v)
 	if len(projections) == 0 {
 		return nil, false
@@ -189,7 +180,7 @@ func (c *Container) Volume(v core.Volume, objects []*unstructured.Unstructured, 
 			}
 		}
 		if p.ServiceAccountToken != nil {
-			add(p.ServiceAccountToken.Path, token, nil)
+			add(p.ServiceAccountToken.Path, token(p.ServiceAccountToken.Audience), nil)
 		}
 		if p.DownwardAPI != nil {
 			for _, item := range p.DownwardAPI.Items {

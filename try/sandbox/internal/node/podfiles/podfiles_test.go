@@ -49,7 +49,7 @@ func FuzzNoNameLeadsAFileOutside(f *testing.F) {
 		var c Container
 		c.Pod.Spec.Volumes = []core.Volume{{VolumeSource: core.VolumeSource{ConfigMap: source}}}
 		c.Spec.VolumeMounts = []core.VolumeMount{{MountPath: mountPath, SubPath: subPath}}
-		c.WriteForStub(objects, root+"/env", root) // it may refuse the names
+		c.WriteForStub(objects, nil, root+"/env", root) // it may refuse the names
 		entries, _ := os.ReadDir(parent)
 		if text, _ := os.ReadFile(victim); string(text) != "good" || len(entries) != 2 {
 			t.Errorf("the parent directory has %v, and the victim %q", entries, text)
@@ -72,7 +72,7 @@ func TestAStubGetsVariablesAndMountedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Spec = c.Pod.Spec.Containers[0]
-	if err := c.WriteForStub(objects, "env", "root"); err != nil {
+	if err := c.WriteForStub(objects, nil, "env", "root"); err != nil {
 		t.Fatal(err)
 	}
 	got, _ := exec.Command("sh", "-c", `. ./env; echo "$B ${C-unset}"; cd root; cat p/k p/d/b file`).CombinedOutput()

@@ -208,7 +208,7 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 	if err != nil {
 		return fmt.Errorf("opening the campaign's keys: %w", err)
 	}
-	options := apiserver.Options{Dir: s.private, Assets: q.Assets, Accounts: secret, Authority: secret}
+	options := apiserver.Options{Dir: s.private, Assets: q.Assets, Authority: secret}
 	if s.isolated { // no other user can connect, so the keys may be predictable
 		if options.Authority, err = pki.Derive(fmt.Sprint(q.Campaign.GetSeed())); err != nil {
 			return fmt.Errorf("creating the certificate authority: %w", err)
@@ -249,7 +249,7 @@ func (s *sandbox) openWorld(q *protocol.OpenRequest) error {
 // openProxy serves the API to the sandbox's programs.
 func (s *sandbox) openProxy() (err error) {
 	token := s.authority.Token()
-	s.proxy = &proxy.Proxy{World: s.world, Upstream: s.upstream}
+	s.proxy = &proxy.Proxy{World: s.world, Upstream: s.upstream, Authority: s.authority}
 	if !s.isolated { // other users can connect
 		s.proxy.Token = token
 	}

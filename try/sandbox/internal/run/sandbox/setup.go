@@ -176,7 +176,7 @@ func (u *setUp) prepareKubelet() error {
 	s := u.sandbox
 	config := kubelet.Config{
 		World: s.world, Seed: s.nextSeed, Store: s.snapshots, Dir: filepath.Join(s.private, "kubelet"),
-		Images: u.request.Images, Token: s.credentials.Token,
+		Images: u.request.Images, Authority: s.authority,
 		Shell: s.shellSpec(u.campaign), Stub: u.campaign.GetPodStub(), HostEnvironment: stubs.PodEnvironment(s.private),
 		CanMount: s.mountErr == nil, Homes: s.homes,
 		IsOwn: func(pod *unstructured.Unstructured) bool { return s.pods.Owns(pod, s.snapshots.Objects) },
