@@ -346,6 +346,31 @@ TEST_F(RecoveryTest, AStartingReplacementMayGoIfItIsOutdated) {
   });
 }
 
+TEST_F(RecoveryTest, ARolloutMayDeleteAReplacementOnlyIfItIsOutdated) {
+  Expect("bug: Pod db-0 is deleted needlessly", kFailedPod.At(BeforeStep(1)), [](Cluster& c) {
+    c.CreatePod("db-0", /*wait_ms=*/20'000);
+    c.Install();
+    c.Hit("db-0");
+    c.Step();
+    if (c.has_fault()) {
+      c.Delete("Pod/db-0");
+      c.CreatePod("db-0", /*wait_ms=*/5'000, /*image=*/c.has_bug() ? "new" : "db");
+    }
+    c.Delete("Pod/db-0");
+    c.StartPod("db-0", "App/main", "new");
+  });
+}
+
+TEST_F(RecoveryTest, AStepThatRestartsEqualPodsMayRestartAReplacement) {
+  const Play play = [](Cluster& c) {
+    c.Install();
+    c.Step();
+    c.Evict();
+    c.ReplacePod("db-0");
+  };
+  EXPECT_EQ(Judge(kEvictedPod.At(BeforeStep(1)), play, Form::kFixed), "");
+}
+
 TEST_F(RecoveryTest, AStartingReplacementThatGoesWithTheVictimsOwnerIsAWarning) {
   Expect("warning: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
     const auto install = [&] {

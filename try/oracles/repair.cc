@@ -163,12 +163,32 @@ bool Repair::IsStoppedWhileStarting(const Life& pod) const {
   const size_t deleted = pod.deleted.value();
   const std::optional<int64_t> start_up_ms = StartUpMsOf(pod.lineage, usual_);
   if (!start_up_ms || run_.MsAt(deleted) - run_.MsAt(pod.created) > *start_up_ms) return false;
-  const bool is_superseded =
-      run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
-      absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
-        return LineageOf(*entry.second) == pod.lineage && HaveSameContent(*entry.second, *pod.last);
-      });
-  return !is_superseded;
+  return !IsSuperseded(pod);
+}
+
+// Returns whether a deleted Pod is from an earlier step, or the stage ends without such a Pod.
+bool Repair::IsSuperseded(const Life& pod) const {
+  return run_.states()[pod.created]->steps_done != run_.states()[pod.deleted.value()]->steps_done ||
+         absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
+           return LineageOf(*entry.second) == pod.lineage &&
+                  HaveSameContent(*entry.second, *pod.last);
+         });
+}
+
+// Returns whether a deleted Pod has taken a victim's place, and is as the step wants it already.
+// The step's own deletions, which are of other Pods, then do not explain this one.
+bool Repair::IsUpToDateReplacement(const Life& pod) const {
+  if (!IsLongRunningPod(*pod.last) || IsSuperseded(pod)) return false;
+  const auto is_predecessor = [&](const Life* victim) {
+    return victim->family == pod.family && victim->deleted && *victim->deleted < pod.created;
+  };
+  const auto is_alike_and_deleted_by_step = [&](const Life& other) {
+    if (other.lineage != pod.lineage || !other.deleted) return false;
+    const int64_t step = usual_.states()[*other.deleted]->steps_done;
+    return step >= stage_.first && step <= stage_.last && HaveSameContent(*other.last, *pod.last);
+  };
+  return absl::c_any_of(run_.victims(), is_predecessor) &&
+         absl::c_none_of(usual_.lives(), is_alike_and_deleted_by_step);
 }
 
 // Returns whether a deleted object has an owner that owns a victim too, and that is deleted first.
@@ -209,7 +229,7 @@ bool Repair::HasOtherCopy(const Subject& claim) const {
 // healthy ones as it does without faults, and a victim that recovers makes one more superfluous.
 std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
   int64_t allowed = CountInLineage(Effect::Type::kDeletion, example.lineage, expected_, usual_);
-  int64_t healthy = 0, replacements = 0;
+  int64_t healthy = 0, replacements = 0, up_to_date = 0;
   int64_t hit = 0, recovered = 0;
   int64_t with_owner = 0;    // Starting replacements that go with a victim's owner.
   bool is_involved = false;  // Whether the example's family has one of the replacements or victims.
@@ -235,11 +255,13 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
       }
       ++healthy;
       if (is_new) ++replacements;
+      if (IsUpToDateReplacement(life)) ++up_to_date;
       is_involved |= is_new && life.family == example.family;
     }
   }
   allowed = std::max<int64_t>(allowed, 0) + recovered;
-  if (hit > 0 && replacements > allowed && is_involved) return std::nullopt;
+  const bool loses_replacement = replacements > allowed || up_to_date > recovered;
+  if (hit > 0 && loses_replacement && is_involved) return std::nullopt;
   if (healthy + with_owner <= allowed) return Qualifier::kOnlyVictims;
   if (healthy <= allowed) return Qualifier::kWithOwner;
   return example.last->kind == "Pod" ? Qualifier::kBystander : Qualifier::kOwnsPods;
