@@ -467,7 +467,7 @@ Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
   }
   const Repair repair(pods_, usual_pods_, expected, stage);
   if (StepUndoneIn(stage) == nullptr) Append(repair.RepeatedBySuccessors(), differences);
-  for (Difference& one : differences) repair.QualifyEffect(one);
+  repair.QualifyEffects(differences);
   return differences;
 }
 

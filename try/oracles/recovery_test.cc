@@ -409,10 +409,12 @@ TEST_F(RecoveryTest, ASettingMayDifferOnlyInThePodThatItNames) {
 }
 
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
-  Expect("warning: Pod db-1 is deleted needlessly", eviction_, [](Cluster& c) {
+  const Play play = [](Cluster& c) {
     c.Install();
     if (c.Evict() && c.has_bug()) c.ReplacePod("db-1");
-  });
+  };
+  Expect("warning: Pod db-1 is deleted needlessly", eviction_, play);
+  EXPECT_THAT(Judge(eviction_, play, Form::kFaulty), testing::Not(testing::HasSubstr("db-0")));
 }
 
 TEST_F(RecoveryTest, ARepairMayWithdrawAnObjectOnlyOnce) {

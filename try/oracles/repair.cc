@@ -373,6 +373,29 @@ void Repair::NameReplacement(Difference& one) const {
   if (replacement != nullptr) one.object = replacement->family;
 }
 
+void Repair::QualifyEffects(Differences& differences) const {
+  for (Difference& one : differences) QualifyEffect(one);
+  // Pods are judged by lineage, but a finding must name a bystander, and not the victim beside it.
+  for (Difference& one : differences) {
+    if (!one.when.contains(Qualifier::kBystander) || DeletesBystander(one)) continue;
+    const bool is_reported_otherwise = absl::c_any_of(differences, [&](const Difference& other) {
+      return other.when == one.when && other.object.kind == one.object.kind &&
+             DeletesBystander(other);
+    });
+    if (!is_reported_otherwise) continue;
+    one.when.erase(Qualifier::kBystander);
+    one.when.insert(Qualifier::kOnlyVictims);
+  }
+}
+
+// Returns whether a difference's own object is deleted too often even without the victims.
+bool Repair::DeletesBystander(const Difference& one) const {
+  const int64_t deletions = absl::c_count_if(run_.lives(), [&](const Life& life) {
+    return life.family == one.object && IsDeletedInStage(life) && !IsHit(life);
+  });
+  return deletions > expected_.Count({Effect::Type::kDeletion, one.object}).all;
+}
+
 void Repair::QualifyEffect(Difference& one) const {
   const auto add = [&](std::optional<Qualifier> qualifier) {
     if (qualifier) one.when.insert(*qualifier);

@@ -28,13 +28,14 @@ class Repair {
   // name, and so misses that.
   Differences RepeatedBySuccessors() const;
 
-  // Qualifies a difference of the effects oracle.
-  void QualifyEffect(Difference& one) const;
+  // Qualifies the differences of the effects oracle.
+  void QualifyEffects(Differences& differences) const;
 
   // Qualifies the missing and extra objects and entries of a converged stage.
   void QualifyExistence(Differences& differences) const;
 
  private:
+  void QualifyEffect(Difference& one) const;
   std::optional<Qualifier> OfDeletion(const Difference& one) const;
   std::optional<Qualifier> OfStoppedPods(const Life& example) const;
   std::optional<Qualifier> OfReplacedValue(const Difference& one) const;
@@ -42,6 +43,7 @@ class Repair {
   std::optional<Qualifier> OfExtraObject(const Difference& one) const;
   std::optional<Qualifier> OfExtraEntry(const Difference& one) const;
   void NameReplacement(Difference& one) const;
+  bool DeletesBystander(const Difference& one) const;
   bool HasOtherCopy(const Subject& claim) const;
   bool IsDoneBySuccessor(const Difference& one) const;
   bool IsHit(const Life& life) const;
