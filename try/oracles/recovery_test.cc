@@ -346,7 +346,7 @@ TEST_F(RecoveryTest, AStartingReplacementMayGoIfItIsOutdated) {
   });
 }
 
-TEST_F(RecoveryTest, ARolloutMayDeleteAReplacementOnlyIfItIsOutdated) {
+TEST_F(RecoveryTest, ARolloutMayDeleteAStartingReplacementOnlyIfItIsOutdated) {
   Expect("bug: Pod db-0 is deleted needlessly", kFailedPod.At(BeforeStep(1)), [](Cluster& c) {
     c.CreatePod("db-0", /*wait_ms=*/20'000);
     c.Install();
@@ -363,10 +363,28 @@ TEST_F(RecoveryTest, ARolloutMayDeleteAReplacementOnlyIfItIsOutdated) {
 
 TEST_F(RecoveryTest, AStepThatRestartsEqualPodsMayRestartAReplacement) {
   const Play play = [](Cluster& c) {
+    c.CreatePod("db-0", /*wait_ms=*/20'000);
     c.Install();
     c.Step();
-    c.Evict();
+    if (c.Hit("db-0")) {
+      c.Delete("Pod/db-0", kBuiltIn);
+      c.CreatePod("db-0", /*wait_ms=*/5'000);
+    }
     c.ReplacePod("db-0");
+  };
+  EXPECT_EQ(Judge(kEvictedPod.At(BeforeStep(1)), play, Form::kFixed), "");
+}
+
+TEST_F(RecoveryTest, ARolloutMayGiveAReadyReplacementItsTurn) {
+  const Play play = [](Cluster& c) {
+    c.Install();
+    c.Step();
+    if (c.Hit("db-0")) {
+      c.Delete("Pod/db-0", kBuiltIn);
+      c.StartPod("db-0", "App/main", "new");
+    }
+    c.Delete("Pod/db-0");
+    c.StartPod("db-0", "App/main", "new");
   };
   EXPECT_EQ(Judge(kEvictedPod.At(BeforeStep(1)), play, Form::kFixed), "");
 }

@@ -163,22 +163,17 @@ bool Repair::IsStoppedWhileStarting(const Life& pod) const {
   const size_t deleted = pod.deleted.value();
   const std::optional<int64_t> start_up_ms = StartUpMsOf(pod.lineage, usual_);
   if (!start_up_ms || run_.MsAt(deleted) - run_.MsAt(pod.created) > *start_up_ms) return false;
-  return !IsSuperseded(pod);
+  const bool is_superseded =
+      run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
+      absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
+        return LineageOf(*entry.second) == pod.lineage && HaveSameContent(*entry.second, *pod.last);
+      });
+  return !is_superseded;
 }
 
-// Returns whether a deleted Pod is from an earlier step, or the stage ends without such a Pod.
-bool Repair::IsSuperseded(const Life& pod) const {
-  return run_.states()[pod.created]->steps_done != run_.states()[pod.deleted.value()]->steps_done ||
-         absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
-           return LineageOf(*entry.second) == pod.lineage &&
-                  HaveSameContent(*entry.second, *pod.last);
-         });
-}
-
-// Returns whether a deleted Pod has taken a victim's place, and is as the step wants it already.
-// The step's own deletions, which are of other Pods, then do not explain this one.
+// Returns whether a Pod for which IsStoppedWhileStarting holds has taken a victim's place, and
+// differs from all Pods that the step deletes without faults. The step then does not explain it.
 bool Repair::IsUpToDateReplacement(const Life& pod) const {
-  if (!IsLongRunningPod(*pod.last) || IsSuperseded(pod)) return false;
   const auto is_predecessor = [&](const Life* victim) {
     return victim->family == pod.family && victim->deleted && *victim->deleted < pod.created;
   };
@@ -255,7 +250,8 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
       }
       ++healthy;
       if (is_new) ++replacements;
-      if (IsUpToDateReplacement(life)) ++up_to_date;
+      // A rollout may give each member its turn, even one that a repair has updated.
+      if (!was_ready && IsUpToDateReplacement(life)) ++up_to_date;
       is_involved |= is_new && life.family == example.family;
     }
   }

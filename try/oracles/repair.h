@@ -49,7 +49,6 @@ class Repair {
   bool IsHit(const Life& life) const;
   bool IsDeletedInStage(const Life& life) const;
   bool IsStoppedWhileStarting(const Life& pod) const;
-  bool IsSuperseded(const Life& pod) const;
   bool IsUpToDateReplacement(const Life& pod) const;
   bool GoesWithHitOwner(const Life& life) const;
   bool RunsPods(const Subject& family) const;
