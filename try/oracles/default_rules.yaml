@@ -154,11 +154,12 @@ rules:
     reason: No repair needs to drop a setting, or to leave a step undone.
   - match:
       check: [field, order, copy]
-      object: [Node, PersistentVolume, Lease]
+      object: [PersistentVolume, Lease]
+      field: [spec.claimRef, spec.nodeAffinity, spec.leaseTransitions, spec.acquireTime, spec.renewTime]
       fault: &cluster-faults [{kind: [pods, nodes, api-outage]}]
     action: ignore
-    reason: It records where Pods run, or which process leads.
-  - match: {check: [field, order, copy], field: [spec, data], fault: *cluster-faults}
+    reason: It records where Pods run, or when and how often a Lease was taken.
+  - match: {check: [field, order, copy], field: [spec, data, binaryData], fault: *cluster-faults}
     action: warn
     reason: A setting stays different after the repair. A rule of yours can decide.
   - match: {check: [field, order, copy], fault: *cluster-faults}

@@ -199,12 +199,16 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
   return differences;
 }
 
+bool IsSetting(const std::string& path) {
+  return IsWithin(path, "spec") || IsWithin(path, "data") || IsWithin(path, "binaryData");
+}
+
 // Returns whether a field of a spec or of data was set `before` the fault, and is gone without a
 // successor among `all` differences. A Pod's spec, and a field about a Pod, follow that Pod.
 bool IsLostSetting(const Difference& one, const Differences& all, const Snapshot& before) {
   const Object* old = before.Find(one.object);
-  const bool is_setting = IsWithin(one.field, "spec") || IsWithin(one.field, "data");
-  if (one.kind != kField || !one.found.empty() || !is_setting || old == nullptr) return false;
+  if (one.kind != kField || !one.found.empty() || !IsSetting(one.field) || old == nullptr)
+    return false;
   const std::string value = ValueAt(*old, one.field);
   if (value.empty() || old->kind == "Pod" || NamesPodOf(before, one.field + " " + value))
     return false;
