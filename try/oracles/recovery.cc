@@ -234,12 +234,28 @@ bool IsExchanged(const Difference& one, const Differences& all) {
   return expected == found;
 }
 
+// Returns how many different Pods a field names, summed over the objects with alike names.
+int64_t CountNamedPods(const Subject& stem, const std::string& path, const Snapshot& state) {
+  int64_t count = 0;
+  for (const auto& [subject, object] : state.objects) {
+    if (object->stem != stem) continue;
+    const std::string value = ValueAt(*object, path);
+    count += absl::c_count_if(state.objects, [&](const auto& entry) {
+      return entry.first.kind == "Pod" && HasWord(value, entry.first.name);
+    });
+  }
+  return count;
+}
+
 // Returns whether a value differs only in which Pods it names, or which of them has it.
 bool FollowsPods(Difference one, const Snapshot& expected, const Snapshot& found) {
   const Object* object = found.Find(one.object);
   if (object == nullptr) return false;
   one.stem = object->stem;
-  return HasMoved(one, expected, found);
+  // A list that names one member twice has lost another.
+  const bool loses_member = !one.found.empty() && CountNamedPods(object->stem, one.field, found) <
+      CountNamedPods(object->stem, one.field, expected);
+  return !loses_member && HasMoved(one, expected, found);
 }
 
 bool ControllerActsIn(int64_t step, const Segment& segment) {

@@ -426,6 +426,16 @@ TEST_F(RecoveryTest, ASettingMayDifferOnlyInThePodThatItNames) {
   });
 }
 
+TEST_F(RecoveryTest, AListOfPodsKeepsAllMembers) {
+  Expect("warning: ConfigMap settings data.peers is", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/settings", "'data':{'peers':'db-0,db-1'}");
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("ConfigMap/settings",
+          c.has_bug() ? "'data':{'peers':'db-1,db-1'}" : "'data':{'peers':'db-1,db-0'}");
+  });
+}
+
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
   const Play play = [](Cluster& c) {
     c.Install();
