@@ -436,6 +436,38 @@ TEST_F(RecoveryTest, AListOfPodsKeepsAllMembers) {
   });
 }
 
+TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedForLackOfANode) {
+  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
+    const auto schedule = [&] { c.Put("Pod/db-0", "'spec':{'nodeName':'east'}", kBuiltIn); };
+    c.CreatePod("db-0", /*wait_ms=*/20'000);
+    schedule();
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.CreatePod("db-0", /*wait_ms=*/0, /*image=*/c.has_bug() ? "db" : "older");
+    c.ReplacePod("db-0");
+    schedule();
+  });
+}
+
+TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedByItsNumber) {
+  Expect("bug: Pod db-2 is deleted needlessly", eviction_, [](Cluster& c) {
+    const auto create = [&](const std::string& number, const std::string& image) {
+      c.CreatePod("db-" + number, /*wait_ms=*/5'000, image);
+      c.Put("Pod/db-" + number, "'spec':{'hostname':'member-" + number + "'}");
+    };
+    create("0", "db:3");
+    c.Put("Pod/db-0", kReady, kBuiltIn);
+    c.Converge();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    create("2", c.has_bug() ? "db:3" : "db:2");
+    c.Delete("Pod/db-2");
+    create("3", "db:3");
+    c.Put("Pod/db-3", kReady, kBuiltIn);
+  });
+}
+
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
   const Play play = [](Cluster& c) {
     c.Install();

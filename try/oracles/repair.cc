@@ -166,7 +166,7 @@ bool Repair::IsStoppedWhileStarting(const Life& pod) const {
   const bool is_superseded =
       run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
       absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
-        return LineageOf(*entry.second) == pod.lineage && HaveSameContent(*entry.second, *pod.last);
+        return LineageOf(*entry.second) == pod.lineage && HaveSameTemplate(*entry.second, *pod.last);
       });
   return !is_superseded;
 }
@@ -180,7 +180,7 @@ bool Repair::IsUpToDateReplacement(const Life& pod) const {
   const auto is_alike_and_deleted_by_step = [&](const Life& other) {
     if (other.lineage != pod.lineage || !other.deleted) return false;
     const int64_t step = usual_.states()[*other.deleted]->steps_done;
-    return step >= stage_.first && step <= stage_.last && HaveSameContent(*other.last, *pod.last);
+    return step >= stage_.first && step <= stage_.last && HaveSameTemplate(*other.last, *pod.last);
   };
   return absl::c_any_of(run_.victims(), is_predecessor) &&
          absl::c_none_of(usual_.lives(), is_alike_and_deleted_by_step);

@@ -1,5 +1,6 @@
 #include "try/oracles/succession.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "try/state/entries.h"
 #include "try/state/text.h"
@@ -39,6 +40,34 @@ bool HaveSameContent(const Object& one, const Object& other) {
   const std::string names = one.name + " " + other.name;
   const std::multiset<std::string> words = ContentWordsOf(one, names);
   return !words.empty() && words == ContentWordsOf(other, names);
+}
+
+bool DifferOnlyInNames(const std::string& text, const std::string& name,
+                       const std::string& other_text, const std::string& other_name) {
+  const std::string one = WithoutNumbers(text), other = WithoutNumbers(other_text);
+  if (WithWord(one, name, other_name) == other) return true;
+  const auto correspond = [&](const std::string& word, const std::string& other_word) {
+    return word == other_word ||
+           (name != other_name && HasWord(name, word) && HasWord(other_name, other_word));
+  };
+  return absl::c_equal(TokensOf(one), TokensOf(other), correspond);
+}
+
+bool HaveSameTemplate(const Object& pod, const Object& other) {
+  if (HaveSameContent(pod, other)) return true;
+  const auto template_of = [](Fields fields) {
+    std::erase_if(fields, [](const auto& field) {
+      return !IsWithin(field.first, "spec") || field.first == "spec.nodeName";
+    });
+    return fields;
+  };
+  const auto correspond = [&](const auto& field, const auto& other_field) {
+    // A version may equal a Pod's number by chance.
+    if (field.first.ends_with("].image") && field.second != other_field.second) return false;
+    return DifferOnlyInNames(field.first + " " + field.second.text, pod.family.name,
+                             other_field.first + " " + other_field.second.text, other.family.name);
+  };
+  return absl::c_equal(template_of(pod.fields), template_of(other.fields), correspond);
 }
 
 Succession::Succession(const Snapshot& expected, const Snapshot& found) {

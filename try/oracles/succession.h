@@ -25,6 +25,15 @@ Lineage LineageOf(const Object& object);
 // the words of their names. Objects without content never do.
 bool HaveSameContent(const Object& one, const Object& other);
 
+// Returns whether two texts differ at most where each has the name of its object, or a word of that
+// name, as "id=2" of db-2 and "id=3" of db-3 do. The names are those of Object::family.
+bool DifferOnlyInNames(const std::string& text, const std::string& name,
+                       const std::string& other_text, const std::string& other_name);
+
+// Returns whether two Pods have the same content, or else the same images, and specs that differ
+// at most in their nodes and as DifferOnlyInNames permits.
+bool HaveSameTemplate(const Object& pod, const Object& other);
+
 // Pairs the objects that only `expected` has with those that only `found` has, one to one.
 class Succession {
  public:
