@@ -258,6 +258,27 @@ bool FollowsPods(Difference one, const Snapshot& expected, const Snapshot& found
   return !loses_member && HasMoved(one, expected, found);
 }
 
+// Compares the settings of each successor under another name with those of its predecessor.
+Differences CompareSuccessors(const Snapshot& expected, const Snapshot& found) {
+  const Succession succession(expected, found);
+  Differences differences;
+  for (const auto& [subject, next] : found.objects) {
+    const auto predecessor = succession.PartnerOf(subject);
+    if (!predecessor || !predecessor->is_certain) continue;
+    const Object& old = *expected.Find(predecessor->object);
+    for (Difference one : CompareObjects(subject, old, *next)) {
+      // The mask knows a random value only under the names of the reference run.
+      const bool is_random = !one.found.empty() && absl::StrContains(ValueAt(old, one.field), kRandom);
+      if (!IsSetting(one.field) || is_random) continue;
+      if (HasCounterpart(old, one.field, expected, found) &&
+          HasCounterpart(*next, one.field, found, expected))
+        one.when.insert(Qualifier::kMoved);
+      differences.push_back(std::move(one));
+    }
+  }
+  return differences;
+}
+
 bool ControllerActsIn(int64_t step, const Segment& segment) {
   return std::any_of(segment.record->writes.begin(),
                      segment.record->writes.begin() + segment.writes,
@@ -510,6 +531,7 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
       one.when.insert(Qualifier::kMoved);
     }
   }
+  Append(CompareSuccessors(*expected.state, *stage.state), differences);
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
     const Differences beyond = CompareStates(*undone->state, *stage.state);

@@ -468,6 +468,18 @@ TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedByItsNumber) {
   });
 }
 
+TEST_F(RecoveryTest, ASuccessorDiffersOnlyInItsIdentity) {
+  Expect("warning: Pod db-2 spec.args is", eviction_, [](Cluster& c) {
+    c.Put("Pod/db-0", "'spec':{'args':'id=0 peer=db-1 sync=on'}");
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod("db-2");
+    c.Put("Pod/db-2", c.has_bug() ? "'spec':{'args':'id=2 peer=db-1 sync=off'}"
+                                  : "'spec':{'args':'id=2 peer=db-1 sync=on'}");
+  });
+}
+
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
   const Play play = [](Cluster& c) {
     c.Install();
