@@ -507,7 +507,10 @@ Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
     }
   }
   const Repair repair(pods_, usual_pods_, expected, stage);
-  if (StepUndoneIn(stage) == nullptr) Append(repair.RepeatedBySuccessors(), differences);
+  if (StepUndoneIn(stage) == nullptr) {
+    Append(repair.RepeatedBySuccessors(), differences);
+    repair.AddDeletedReplacements(differences);
+  }
   repair.QualifyEffects(differences);
   return differences;
 }

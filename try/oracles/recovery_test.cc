@@ -480,6 +480,17 @@ TEST_F(RecoveryTest, ASuccessorDiffersOnlyInItsIdentity) {
   });
 }
 
+TEST_F(RecoveryTest, AReplacementMustStayEvenIfTheFailedPodIsKept) {
+  Expect("bug: Pod db-2 is deleted needlessly", kFailedPod.At(WhileIdle(0)), [](Cluster& c) {
+    c.Install();
+    if (!c.has_fault()) return;
+    c.FailProbe("db-0");
+    c.Put("Pod/db-0", "'status':{'phase':'Failed'}", kBuiltIn);
+    c.StartPod("db-2");
+    if (c.has_bug()) c.ReplacePod("db-2");
+  });
+}
+
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
   const Play play = [](Cluster& c) {
     c.Install();

@@ -352,6 +352,27 @@ Differences Repair::RepeatedBySuccessors() const {
   return differences;
 }
 
+void Repair::AddDeletedReplacements(Differences& differences) const {
+  for (const Life& pod : run_.lives()) {
+    const auto is_kept_predecessor = [&](const Life* victim) {
+      const Object* kept = stage_.state->FindUid(victim->last->uid);
+      return victim->lineage == pod.lineage && kept != nullptr &&
+             kept->Text("status.phase") == "Failed";
+    };
+    const bool is_replacement = IsLongRunningPod(*pod.last) && pod.created > run_.fault_begin() &&
+                                absl::c_any_of(run_.victims(), is_kept_predecessor);
+    if (!is_replacement || !IsDeletedInStage(pod) || OfStoppedPods(pod).has_value()) continue;
+    std::erase_if(differences, [&](const Difference& one) {
+      return one.kind == kDeleted && one.object == pod.family;
+    });
+    const Effect deletion = {Effect::Type::kDeletion, pod.family};
+    differences.push_back({.kind = kDeleted,
+                           .object = pod.family,
+                           .expected = absl::StrCat(expected_.Count(deletion).all),
+                           .found = absl::StrCat(stage_.Count(deletion).all)});
+  }
+}
+
 // If a replacement has another number, the effects oracle sees only the deletion of the victim. The
 // finding must name the object that the controller has deleted.
 void Repair::NameReplacement(Difference& one) const {

@@ -28,6 +28,10 @@ class Repair {
   // name, and so misses that.
   Differences RepeatedBySuccessors() const;
 
+  // Adds a kDeleted for a replacement that is deleted while the failed victim is kept. The effects
+  // oracle then sees no established Pod go, and takes the replacement for a temporary object.
+  void AddDeletedReplacements(Differences& differences) const;
+
   // Qualifies the differences of the effects oracle.
   void QualifyEffects(Differences& differences) const;
 
