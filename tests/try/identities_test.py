@@ -99,7 +99,15 @@ def test_admission_sees_the_usual_users_and_groups(stopgap, controllers):
 
 def test_admission_tells_the_controller_from_the_job_controller(stopgap):
     settings = {"apply": ["policy.yaml"], "env": ["OWN_POD=1"], "horizon": "30s"}
-    assert "sent by admin" in stopgap(3, "check", "--verbose", settings=settings)
+    output = stopgap(3, "check", "--verbose", settings=settings)
+    assert "sent by admin" in output
+    assert "expiry" not in output, "without a Pod, the controller reviews no token"
+
+
+def test_a_token_review_adds_the_limits_of_tokens_to_the_report(stopgap, directory):
+    output = stopgap(0, "try", "--max-runs=1", "--parallel=1", "--json=report.json")
+    assert "not imitated: 2 features, such as the expiry and renewal of a Pod's token" in output
+    assert "UID and extra fields in admission" in (directory / "report.json").read_text()
 
 
 def test_the_token_of_another_pod_is_no_finding(stopgap):

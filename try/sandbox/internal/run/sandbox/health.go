@@ -15,6 +15,9 @@ func (r *run) Accessed(a health.Access) { r.errors.Accessed(a) }
 // Responded implements proxy.Host.
 func (r *run) Responded(request string, code int, body []byte) {
 	r.errors.Responded(request, code, body)
+	if request == "create tokenreviews" {
+		r.reviewsTokens.Store(true)
+	}
 }
 
 // addView records the state of the idle cluster.
@@ -100,6 +103,11 @@ func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views, all.Impact = r.views, r.faults.Impact()
 	all.MissingFeatures = append(r.missing.Sorted(r.sandbox.cluster.HasManager()), r.sandbox.pods.SkippedContainers()...)
+	if r.reviewsTokens.Load() {
+		all.MissingFeatures = append(all.MissingFeatures,
+			&protocol.MissingFeature{Name: "the expiry and renewal of a Pod's token", Remedy: "test it on a real cluster"},
+			&protocol.MissingFeature{Name: "the user's UID and extra fields in admission", Remedy: "test it on a real cluster"})
+	}
 	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
 	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()

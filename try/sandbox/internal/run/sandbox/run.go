@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -66,6 +67,8 @@ type run struct {
 	views        []*protocol.ClusterView
 	achievements *invariant.Achievements
 	missing      controllers.MissingFeatures
+
+	reviewsTokens atomic.Bool // the controller has sent a TokenReview
 
 	// See Ended.
 	longestWaitMs   []int64
