@@ -253,8 +253,9 @@ bool FollowsPods(Difference one, const Snapshot& expected, const Snapshot& found
   if (object == nullptr) return false;
   one.stem = object->stem;
   // A list that names one member twice has lost another.
-  const bool loses_member = !one.found.empty() && CountNamedPods(object->stem, one.field, found) <
-      CountNamedPods(object->stem, one.field, expected);
+  const bool loses_member =
+      !one.found.empty() && CountNamedPods(object->stem, one.field, found) <
+                                CountNamedPods(object->stem, one.field, expected);
   return !loses_member && HasMoved(one, expected, found);
 }
 
@@ -268,7 +269,8 @@ Differences CompareSuccessors(const Snapshot& expected, const Snapshot& found) {
     const Object& old = *expected.Find(predecessor->object);
     for (Difference one : CompareObjects(subject, old, *next)) {
       // The mask knows a random value only under the names of the reference run.
-      const bool is_random = !one.found.empty() && absl::StrContains(ValueAt(old, one.field), kRandom);
+      const bool is_random =
+          !one.found.empty() && absl::StrContains(ValueAt(old, one.field), kRandom);
       if (!IsSetting(one.field) || is_random) continue;
       if (HasCounterpart(old, one.field, expected, found) &&
           HasCounterpart(*next, one.field, found, expected))

@@ -166,7 +166,8 @@ bool Repair::IsStoppedWhileStarting(const Life& pod) const {
   const bool is_superseded =
       run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
       absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
-        return LineageOf(*entry.second) == pod.lineage && HaveSameTemplate(*entry.second, *pod.last);
+        return LineageOf(*entry.second) == pod.lineage &&
+               HaveSameTemplate(*entry.second, *pod.last);
       });
   return !is_superseded;
 }

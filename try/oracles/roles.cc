@@ -66,7 +66,8 @@ bool HasCounterpart(const Object& object, const std::string& path, const Snapsho
                                absl::StrReplaceAll(of_member, placeholders), member.family.name);
     };
     return absl::c_any_of(member.fields, [&](const auto& field) {
-      return are_alike(wanted.first, field.first) && are_alike(wanted.second.text, field.second.text);
+      return are_alike(wanted.first, field.first) &&
+             are_alike(wanted.second.text, field.second.text);
     });
   };
   return absl::c_any_of(other.objects, [&](const auto& entry) {
