@@ -441,7 +441,8 @@ TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedForLackOfANode) {
     const auto schedule = [&] { c.Put("Pod/db-0", "'spec':{'nodeName':'east'}", kBuiltIn); };
     c.CreatePod("db-0", /*wait_ms=*/20'000);
     schedule();
-    c.Install();
+    c.StartPod("db-0");
+    c.Converge();
     if (!c.Hit("db-0")) return;
     c.Delete("Pod/db-0", kBuiltIn);
     c.CreatePod("db-0", /*wait_ms=*/0, /*image=*/c.has_bug() ? "db" : "older");
