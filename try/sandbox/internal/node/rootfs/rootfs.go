@@ -243,12 +243,14 @@ func (t *tree) mountDevices() error {
 	if err := t.removeUnlessDirectory("/dev"); err != nil {
 		return err
 	}
-	for _, path := range []string{"/dev", "/dev/shm"} {
+	// In a sticky directory, Linux denies `>/dev/null` unless the user or the directory's owner owns the device.
+	options := map[string]string{"/dev": "mode=0755", "/dev/shm": "mode=1777"}
+	for _, path := range slices.Sorted(maps.Keys(options)) {
 		dir, err := t.makeDirectory(path)
 		if err != nil {
 			return err
 		}
-		if err := unix.Mount("tmpfs", dir, "tmpfs", MountFlags, ""); err != nil {
+		if err := unix.Mount("tmpfs", dir, "tmpfs", MountFlags, options[path]); err != nil {
 			return fmt.Errorf("mounting %s: %w", path, err)
 		}
 	}
