@@ -122,9 +122,33 @@ func (k *Kinds) Named(name string) (*meta.RESTMapping, error) {
 	// The expander repeats discovery on every call, so other methods must not use it.
 	kind, err := restmapper.NewShortcutExpander(k.mapper(), k.client, nil).KindFor(resource)
 	if err != nil {
+		kind, err = k.kindCalled(resource.GroupResource())
+	}
+	if err != nil {
 		return nil, protocol.InputErrorf("unknown kind %q; pass custom kinds with --crds", name)
 	}
 	return k.ResourceOf(kind)
+}
+
+// kindCalled finds a kind by its own name, from which the singular name of a CRD may differ. The group may be empty.
+func (k *Kinds) kindCalled(name schema.GroupResource) (schema.GroupVersionKind, error) {
+	groups, err := restmapper.GetAPIGroupResources(k.client)
+	if err != nil {
+		return schema.GroupVersionKind{}, err
+	}
+	for _, group := range groups {
+		if name.Group != "" && name.Group != group.Group.Name {
+			continue
+		}
+		for _, version := range group.Group.Versions {
+			for _, resource := range group.VersionedResources[version.Version] {
+				if strings.EqualFold(resource.Kind, name.Resource) && !strings.Contains(resource.Name, "/") {
+					return schema.GroupVersionKind{Group: group.Group.Name, Version: version.Version, Kind: resource.Kind}, nil
+				}
+			}
+		}
+	}
+	return schema.GroupVersionKind{}, &meta.NoResourceMatchError{PartialResource: name.WithVersion("")}
 }
 
 // PathOf returns the URL path of an object, or of its collection if name is empty.
