@@ -145,12 +145,14 @@ std::string FileWith(const Reference& reference, const Sample& from, const Objec
     if (found == objects.end()) continue;
     const std::string name_space = TextAt(*found, {"metadata", "namespace"});
     const std::string directory = DirectoryOf(path), own = DirectoryOf(from.file);
-    candidates.insert(
-        {.is_in_other_namespace = !name_space.empty() && name_space != reference.name_space,
-         .is_new = path != from.file && !absl::c_linear_search(from.needs, path),
-         .distance = directory.begin() - absl::c_mismatch(directory, own).first,
-         .objects = objects.size(),
-         .path = path});
+    const bool is_in_other_namespace = !name_space.empty() && name_space != reference.name_space;
+    // A name that may be an output says nothing about an object elsewhere.
+    if (is_in_other_namespace && !reference.is_certain && !reference.name_space.empty()) continue;
+    candidates.insert({.is_in_other_namespace = is_in_other_namespace,
+                       .is_new = path != from.file && !absl::c_linear_search(from.needs, path),
+                       .distance = directory.begin() - absl::c_mismatch(directory, own).first,
+                       .objects = objects.size(),
+                       .path = path});
   }
   return candidates.empty() ? "" : candidates.begin()->path;
 }
