@@ -80,6 +80,20 @@ ValuesByPlace ValuesIn(const Snapshot& state, std::map<std::string, Texts> Conte
   return places;
 }
 
+// Returns the forms of a fresh value at `place`, and of each text in which it is the only one. A
+// digest also covers the constant part of a password, such as the padding of base64.
+Texts FormsAt(const Place& place, const std::string& value, const Snapshot& state) {
+  Texts forms = FormsOf(value);
+  for (const auto& [subject, object] : state.objects) {
+    if (object->family != place.subject) continue;
+    const auto symbols = object->symbols.find(place.path);
+    if (symbols == object->symbols.end() || symbols->second != Texts{value}) continue;
+    const std::string whole = absl::StrReplaceAll(object->Text(place.path), {{kRandom, value}});
+    if (!whole.empty() && whole != value) forms.merge(FormsOf(whole));
+  }
+  return forms;
+}
+
 // Checks that each fresh value still equals its copies. A field that is absent is another check's
 // difference, and two fields that should hold each other's value are reported once.
 void CompareCopies(const Snapshot& expected, const Snapshot& found, Differences& differences) {
@@ -196,7 +210,7 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
   for (const auto& [place, values] : fresh) decoded[place] = DecodingsOf(values);
   for (const auto& [source, values] : fresh) {
     for (const std::string& value : values) {
-      const Texts forms = FormsOf(value);
+      const Texts forms = FormsAt(source, value, state);
       for (const auto& [holder, texts] : decoded) {
         if (source != holder && HasCopy(forms, texts)) ++copies[{source, holder}];
       }
