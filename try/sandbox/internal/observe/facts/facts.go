@@ -206,7 +206,11 @@ func (f *flattener) add(path string, value any, s shape) {
 	switch v := value.(type) {
 	case nil:
 	case map[string]any:
-		f.addMap(path, v, s)
+		if items, isSet := v[setKey].([]any); isSet && len(v) == 1 && f.Kind == "" {
+			f.addSet(path, items, s)
+		} else {
+			f.addMap(path, v, s)
+		}
 	case []any:
 		f.addList(path, v, s)
 	case string:
@@ -285,6 +289,16 @@ func (f *flattener) addList(path string, items []any, s shape) {
 	}
 	if isOrdered && len(items) > 1 {
 		f.emit(path+"[#order]", strings.Join(keys, ", "), protocol.Facts_Field_LITERAL)
+	}
+}
+
+// setKey marks a list of the external state whose order means nothing: {"$set": [...]}.
+const setKey = "$set"
+
+func (f *flattener) addSet(path string, items []any, s shape) {
+	f.addList(path, items, s)
+	if last := len(f.Fields) - 1; last >= 0 && f.Fields[last].Path == path+"[#order]" {
+		f.Fields = f.Fields[:last]
 	}
 }
 

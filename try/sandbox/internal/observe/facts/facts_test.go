@@ -136,3 +136,11 @@ func TestOnlyTheTicksOfABuiltInCronJobAreScheduled(t *testing.T) {
 		}
 	}
 }
+
+func TestASetInADumpHasNoOrder(t *testing.T) {
+	for dump, want := range map[string]int{`{"rows": ["a", "b"]}`: 2, `{"rows": {"$set": ["a", "b"]}}`: 1} {
+		if got := OfExternal([]byte(dump), Period{}).Fields; len(got) != want || got[0].Path != "rows" {
+			t.Errorf("%s: got %v, want %d fields that start with rows", dump, got, want)
+		}
+	}
+}
