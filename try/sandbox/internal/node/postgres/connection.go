@@ -1,0 +1,161 @@
+// Package postgres reads the traffic between a controller and PostgreSQL, without changing it. That gives
+// a name to each crash point, explains failed calls, and makes salted passwords comparable.
+//
+// See: https://www.postgresql.org/docs/current/protocol-message-formats.html
+package postgres
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"hash"
+	"strings"
+)
+
+// The upper halves of the codes in a client's first message.
+const (
+	startupCode = 3    // the protocol's major version
+	specialCode = 1234 // a request for encryption, or to cancel a query
+)
+
+// shortStartBytes is the length of a request for encryption, and the least of any first message.
+const shortStartBytes = 8
+
+// IsStart reports whether data is the first message of a PostgreSQL client.
+func IsStart(data []byte) bool {
+	if len(data) < shortStartBytes || int(binary.BigEndian.Uint32(data)) != len(data) {
+		return false
+	}
+	code := binary.BigEndian.Uint16(data[4:])
+	return code == startupCode || code == specialCode
+}
+
+// Traffic holds the facts from all connections to one server. Its zero value is ready for use.
+type Traffic struct {
+	Passwords
+	hasRefusedTLS, hasPlainClient bool
+}
+
+// NeedsTLS reports whether the server has refused TLS, and no client has gone on without it.
+func (t *Traffic) NeedsTLS() bool { return t.hasRefusedTLS && !t.hasPlainClient }
+
+type phase int
+
+const (
+	starting phase = iota
+	negotiating
+	talking
+	opaque // another protocol, or an encrypted one
+)
+
+// Connection follows one connection, which may turn out to have another protocol.
+type Connection struct {
+	traffic             *Traffic
+	phase               phase
+	requests, responses []byte // incomplete messages
+
+	startup     []byte    // names the user and the database
+	transaction hash.Hash // of the requests since the login, or the end of the last transaction
+	isLoggedIn  bool
+	hasExecuted bool // since the server was last ready
+	command     string
+}
+
+// NewConnection returns the state of a connection before its first byte.
+func (t *Traffic) NewConnection() *Connection {
+	return &Connection{traffic: t, transaction: sha256.New()}
+}
+
+// Request takes the next bytes of the client.
+func (c *Connection) Request(data []byte) {
+	switch {
+	case len(data) == 0:
+	case c.phase == talking:
+		c.transaction.Write(data)
+		c.requests = eachMessage(append(c.requests, data...), c.traffic.collect)
+	case c.phase != starting || !IsStart(data):
+		c.phase = opaque
+	case len(data) == shortStartBytes:
+		c.phase = negotiating
+	default:
+		c.phase, c.startup = talking, data
+		c.traffic.hasPlainClient = true
+	}
+}
+
+// Outcome describes a part of the server's output.
+type Outcome struct {
+	MayHaveCommitted bool     // always true for another protocol
+	Command          string   // the last one, such as "CREATE ROLE"; empty if unknown
+	Transaction      string   // equal for equal requests to one database; empty if unknown
+	Errors           []string // sentences for the user
+}
+
+// Response takes the next bytes of the server.
+func (c *Connection) Response(data []byte) (o Outcome) {
+	if c.phase == negotiating && string(data) == "N" {
+		c.phase = starting
+		c.traffic.hasRefusedTLS = true
+		return o
+	}
+	if c.phase != talking {
+		c.phase = opaque
+		return Outcome{MayHaveCommitted: true}
+	}
+	const commandComplete, errorResponse, readyForQuery, idle = 'C', 'E', 'Z', "I"
+	c.responses = eachMessage(append(c.responses, data...), func(kind byte, body []byte) {
+		switch kind {
+		case commandComplete:
+			c.hasExecuted = true
+			c.command = strings.TrimRight(string(body), "\x00 0123456789")
+		case errorResponse: // a procedure may commit, and then fail
+			c.hasExecuted = true
+			o.Errors = append(o.Errors, errorText(body))
+		case readyForQuery:
+			if c.hasExecuted {
+				o.MayHaveCommitted, o.Command = true, c.command
+				o.Transaction += string(c.startup) + string(c.transaction.Sum(nil))
+			}
+			c.hasExecuted, c.command = false, ""
+			if string(body) == idle && o.MayHaveCommitted || !c.isLoggedIn {
+				c.transaction.Reset()
+			}
+			c.isLoggedIn = true
+		}
+	})
+	return o
+}
+
+// eachMessage visits the complete messages in data, and returns the rest.
+func eachMessage(data []byte, visit func(kind byte, body []byte)) []byte {
+	const headerBytes = 5
+	for len(data) >= headerBytes {
+		end := max(headerBytes, 1+int(binary.BigEndian.Uint32(data[1:])))
+		if end > len(data) {
+			break
+		}
+		visit(data[0], data[headerBytes:end])
+		data = data[end:]
+	}
+	return data
+}
+
+// errorText describes an ErrorResponse. See: https://www.postgresql.org/docs/current/errcodes-appendix.html
+func errorText(body []byte) string {
+	const severity, code, message = 'V', 'C', 'M'
+	fields := map[byte]string{}
+	for field := range bytes.SplitSeq(body, []byte{0}) {
+		if len(field) > 0 {
+			fields[field[0]] = string(field[1:])
+		}
+	}
+	text := "PostgreSQL answered: " + fields[message]
+	switch {
+	case fields[severity] != "FATAL":
+	case strings.HasPrefix(fields[code], "28"):
+		text += "; its setting `user` names the account that exists from the start"
+	case fields[code] == "3D000":
+		text += "; its setting `databases` lists those that exist from the start"
+	}
+	return text
+}

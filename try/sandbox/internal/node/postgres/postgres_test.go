@@ -1,0 +1,64 @@
+package postgres
+
+import (
+	"encoding/binary"
+	"testing"
+)
+
+func message(kind, body string) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body))), body...)
+}
+
+func logIn(traffic *Traffic) *Connection {
+	c := traffic.NewConnection()
+	c.Request(message("", "\x00\x03\x00\x00user\x00a\x00\x00"))
+	c.Response(message("Z", "I"))
+	return c
+}
+
+func TestACommitIsKnownByItsWholeTransaction(t *testing.T) {
+	c := logIn(&Traffic{})
+	commit := func(statement string) (last Outcome) {
+		c.Request(message("Q", statement))
+		c.Response(append(message("C", "INSERT 0 1\x00"), message("Z", "T")...))
+		c.Request(message("Q", "COMMIT"))
+		for _, b := range append(message("C", "COMMIT\x00"), message("Z", "I")...) {
+			last = c.Response([]byte{b})
+		}
+		return last
+	}
+	first, same, other := commit("a"), commit("a"), commit("b")
+	if !first.MayHaveCommitted || first.Command != "COMMIT" || first.Transaction != same.Transaction || first.Transaction == other.Transaction {
+		t.Errorf("got %+v, %+v and %+v, want commits of which only the first two are equal", first, same, other)
+	}
+}
+
+func TestTLSIsNeededOnlyUntilAClientGoesOnWithoutIt(t *testing.T) {
+	traffic := &Traffic{}
+	c := traffic.NewConnection()
+	c.Request(message("", "\x04\xd2\x16\x2f"))
+	c.Response([]byte("N"))
+	before := traffic.NeedsTLS()
+	logIn(traffic)
+	if after := traffic.NeedsTLS(); !before || after {
+		t.Errorf("got %v and then %v, want true and then false", before, after)
+	}
+}
+
+func TestAVerifierBecomesTheDigestOfThePasswordThatWasSent(t *testing.T) {
+	// PostgreSQL 15 has stored this for the password "pw".
+	const stored = "SCRAM-SHA-256$4096:enFtwZh95APzXzJ5PSk2oQ==$HtVptHMHrwb1E2/2ocuYjUGkIynmONacycXCBrNRAJs=:QoRBRXorF/WFPV7u9/YqrD7AvtN+CKg/YF+zkK/6aXQ="
+	const digest = "sha256:30c952fab122"
+	for request, want := range map[string]string{
+		string(message("Q", "ALTER USER a PASSWORD 'pw'")):                 digest,
+		string(message("Q", "SELECT add_user('a', $$pw$$)")):               digest,
+		string(message("B", "\x00\x00\x00\x00\x00\x01\x00\x00\x00\x02pw")): digest,
+		string(message("Q", "ALTER USER a PASSWORD 'other'")):              "set",
+	} {
+		traffic := &Traffic{}
+		logIn(traffic).Request([]byte(request))
+		if got := string(traffic.WithoutSalts([]byte(stored))); got != want || (traffic.Unknown > 0) != (want == "set") {
+			t.Errorf("after %q: got %s with %d unknown, want %s", request, got, traffic.Unknown, want)
+		}
+	}
+}
