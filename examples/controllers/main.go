@@ -45,6 +45,7 @@ var examples = map[string]example{
 	"noted-too-early":  notedTooEarly,
 	"unreported":       unreported,
 	"left-to-others":   leftToOthers,
+	"migration":        migration,
 }
 
 func main() {
