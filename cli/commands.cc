@@ -177,10 +177,12 @@ void AddExample(const Command& command, std::string& example) {
   command
       .AddText("--example", "[NAME]", example,
                "Test a bundled controller instead of your own: buggy or fixed; an operator of real "
-               "Redis servers: redis or redis-fixed; or the Ptah operator on PostgreSQL: ptah, "
+               "Redis servers: redis or redis-fixed; SQL on PostgreSQL: migration or "
+               "migration-fixed; or the Ptah operator on PostgreSQL: ptah, "
                "ptah-exchanged or ptah-table")
       .ValueIsOptional("buggy")
-      .OneOf({"buggy", "fixed", "redis", "redis-fixed", "ptah", "ptah-exchanged", "ptah-table"});
+      .OneOf({"buggy", "fixed", "migration", "migration-fixed", "redis", "redis-fixed", "ptah",
+              "ptah-exchanged", "ptah-table"});
 }
 
 void AddAllowHostNetwork(const Command& command, bool& value) {

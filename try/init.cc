@@ -187,13 +187,11 @@ struct Attempt {
 };
 
 // Returns the value of Attempt::stub for a run that does not show success.
-std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
-  const auto is_in_cluster = [](const std::string& host) {
-    return absl::StrContains(host + ".", ".svc.");
-  };
-  if (run.observations.application_refused() ||
-      absl::c_any_of(run.observations.unreachable(), is_in_cluster))
-    return "`images` or `app-stub`, because the controller calls a Pod or a Service";
+std::string MissingStubOf(const RunRecord& run, const Snapshot& end, const Output& output) {
+  if (!run.observations.unreachable().empty()) {
+    const protocol::Unreachable& call = run.observations.unreachable(0);
+    return absl::StrCat(output.SettingsFor(call), ", because ", output.TextOfUnreachable(call));
+  }
   if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
     return "`exec-stub`, because the controller runs commands in Pods";
   const auto has_run_to_its_end = [](const auto& entry) {
@@ -226,7 +224,7 @@ std::string FileText(const Program& program, const Survey& survey, const Sample&
         "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
   }
   if (!attempt.stub.empty())
-    absl::StrAppend(&doubts, "  # Uncertain: it may need ", attempt.stub, ".\n");
+    absl::StrAppend(&doubts, "  # Uncertain: it may need ", CommentText(attempt.stub), ".\n");
   return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
                       ProcessesText(program, survey), InstallText(survey), "workloads:\n", doubts,
                       config::WorkloadText(sample, survey));
@@ -239,16 +237,18 @@ void Examine(Session& session, const Output& output, Attempt& attempt) {
   ClearProgress();
   attempt.problem = output.ProblemOf(reference);
   if (!status.ok()) output.WarnAtLength(std::string(status.message()));
-  output.WarnOfUnreachable(reference);
+  output.WarnOfFailedCalls(reference);
   const RunRecord* run = reference.run;
   if (run == nullptr || run->end == RunRecord::End::kError) return;
   const bool has_written = absl::c_any_of(run->writes, [](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
   });
-  attempt.has_started = has_written || run->end == RunRecord::End::kConverged;
+  const bool lacks_server = !run->observations.unreachable().empty();  // No bundle provides it.
+  attempt.has_started = has_written || lacks_server || run->end == RunRecord::End::kConverged;
   if (status.ok()) attempt.unproven = output.MissingEvidenceOf(reference);
   PrintDiagnosis(reference, session.snapshots(), output, /*has_worked=*/attempt.Works());
-  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot));
+  if (!attempt.Works())
+    attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot), output);
   if (!attempt.unproven.empty() && CanAsk())
     attempt.expectations = ExpectationsToConfirm(reference, session, output);
 }

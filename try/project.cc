@@ -21,16 +21,17 @@
 namespace try_ {
 namespace {
 
-absl::StatusOr<config::File> BackupExample(bool with_bug) {
+absl::StatusOr<config::File> TaskExample(const char* controller, const char* sample,
+                                         bool with_bug) {
   ASSIGN_OR_RETURN(const std::string program,
                    base::Component("example-controllers", "./example-controllers"));
   config::File file;
   config::Process& process = *file.campaign.add_processes();
   process.add_command(program);
-  process.add_command("random-name");
+  process.add_command(controller);
   if (with_bug) process.add_command("--with-bug");
   file.campaign.add_crds(base::Root() + "/examples/controllers/crds.yaml");
-  file.campaign.add_apply(base::Root() + "/examples/controllers/task.yaml");
+  file.campaign.add_apply(base::Root() + "/examples/controllers/" + sample);
   return file;
 }
 
@@ -42,8 +43,13 @@ absl::StatusOr<config::File> LoadFile(const TryOptions& options) {
   if (family == "ptah" || family == "redis") {
     ASSIGN_OR_RETURN(const std::string directory, base::Component(family));
     name = absl::StrCat(directory, "/", options.example, ".yaml");
+  } else if (family == "migration") {
+    ASSIGN_OR_RETURN(config::File file,
+                     TaskExample("migration", "migration.yaml", options.example == family));
+    file.campaign.mutable_postgres();
+    return file;
   } else if (!options.example.empty()) {
-    return BackupExample(options.example != "fixed");
+    return TaskExample("random-name", "task.yaml", options.example != "fixed");
   } else if (name.empty()) {
     name = config::kDefaultFile;
     if (std::error_code error; !options.command.empty() && !std::filesystem::exists(name, error))

@@ -386,7 +386,7 @@ Result Tester::Collect(const SearchView& search, const Output& output,
 
 std::string Tester::Save(const SearchView& search, const Output& output,
                          const std::string& title) const {
-  output.WarnOfUnreachable(search.reference);
+  output.WarnOfFailedCalls(search.reference);
   if (options_.schedule_dir.empty()) return "";
   const SavedReference saved = output.Save(options_.schedule_dir, search, title);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);

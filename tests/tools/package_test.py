@@ -46,6 +46,18 @@ def test_has_the_notices_of_its_libraries(root):
         assert component in headings
 
 
+@pytest.mark.installs("postgres")
+@pytest.mark.usefixtures("namespaces")
+def test_the_recipe_for_postgres_works_without_root(root, directory):
+    assert (root / "recipes/postgres/serve.sh").exists()
+    try_setup.give(directory, try_setup.NOBODY)
+    run = subprocess.run(
+        [root / "stopgap", "try", "--example=migration", "--faults=crash", "--parallel=1"],
+        cwd=directory, env={"PATH": "/usr/bin:/bin"}, text=True, check=False, capture_output=True,
+        **try_setup.NOBODY)
+    assert "BUG 1  Extra external entry" in run.stdout, run.stdout + run.stderr
+
+
 def in_empty_root(root, arguments):
     """Runs on a machine with a kernel, and no file but ours. The chroot prevents isolation."""
     script = ('mount --rbind /dev "$0/dev" && '

@@ -525,6 +525,14 @@ class TestInit:
         assert config["workloads"]["task"]["apply"] == [
             f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login", "task")]
 
+    def test_a_name_that_may_be_an_output_adds_no_file_of_another_namespace(self, project):
+        config, _ = project.init({
+            "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": CRD.replace(
+                "required: [command]", "x-kubernetes-preserve-unknown-fields: true"),
+            "task.yaml": TASK.replace("save", "save, secretName: login"),
+            "other.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: b}}"})
+        assert config["workloads"]["task"]["apply"] == ["task.yaml"]
+
     def test_a_sample_needs_no_object_of_the_bundle(self, project):
         config, _ = project.init({
             "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": CRD.replace(
@@ -693,7 +701,7 @@ class TestReplay:
         self.write_hostile(project, " ".join(f'{key}: "EVIL"' for key in commands) + """
             build: "touch ran" env: ["KEY", "LD_PRELOAD=EVIL"] at_most_once: "${KEY}" seed: 7
             processes { command: "EVIL" } verify { command: "EVIL" } install { helm: "EVIL" }
-            images { name: "a" directory: "EVIL" }""")
+            images { name: "a" directory: "EVIL" } postgres { setup: "EVIL" }""")
         assert re.search("local settings differ.* build, ", project.stopgap(1, "replay", "hostile"))
         assert not (project.root / "ran").exists()
         assert "EVIL" not in project.read(".opened")
@@ -1027,7 +1035,7 @@ class TestVerifiedInit:
                 kubectl create -n default service clusterip web --tcp=80
                 curl -s "{host}"
                 exec sleep 1000000"""})
-            assert "# Uncertain: it may need `images` or `app-stub`" in real.stopgap(
+            assert "# Uncertain: it may need `rest-api: {port: 80}`" in real.stopgap(
                 3, "init", "--force", "--", "sh", "start")
 
     def test_a_cluster_scoped_sample_may_name_a_namespace(self, real):

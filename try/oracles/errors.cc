@@ -1,9 +1,11 @@
 #include "try/oracles/errors.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
@@ -87,6 +89,16 @@ bool IsLasting(const protocol::LoggedError& error) {
   return is_routine ? IsStuckInRetryLoop(error.streaks()) : KeepsRecurring(error.streaks());
 }
 
+// Returns whether the silence after the last occurrence is too long for a further retry. A back-off
+// doubles its pause, and may add jitter.
+bool HasStopped(const Streak& streak) {
+  constexpr int64_t kGrowthMax = 4;
+  int64_t longest_pause_ns = 0;
+  for (int at = 1; at < streak.times_ns_size(); ++at)
+    longest_pause_ns = std::max(longest_pause_ns, streak.times_ns(at) - streak.times_ns(at - 1));
+  return !IsUnresolved(streak) || streak.quiet_ns() > kGrowthMax * longest_pause_ns;
+}
+
 // The cause usually comes last in a structured line, where OneLine would cut it off.
 std::string WithCauseFirst(const ErrorLine& line) {
   if (line.cause().empty()) return line.text();
@@ -104,8 +116,11 @@ Problems LastingLoggedErrors(const Observations& observed) {
   Problems problems;
   for (const protocol::LoggedError& error : observed.logged_errors()) {
     if (!IsLasting(error)) continue;
-    problems.push_back(
-        ErrorProblem("the controller keeps logging an error: " + WithCauseFirst(error.first())));
+    const bool has_stopped = absl::c_all_of(error.streaks(), HasStopped);
+    problems.push_back(ErrorProblem(
+        absl::StrCat("the controller ", has_stopped ? "has repeatedly logged" : "keeps logging",
+                     " an error: ", WithCauseFirst(error.first()))));
+    problems.back().has_stopped = has_stopped;
   }
   return problems;
 }

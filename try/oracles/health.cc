@@ -6,9 +6,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "base/check.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/readiness.h"
+#include "try/oracles/unreachable.h"
 
 namespace try_ {
 namespace {
@@ -78,22 +78,19 @@ Problem OpaqueFileProblem(const std::string& path) {
                                path, "]}")};
 }
 
-std::string UnreachableText(const Health& health) {
-  constexpr size_t kListedMax = 3;
-  const std::vector<std::string>& all = health.unreachable;
-  STOPGAP_CHECK(!all.empty(), "nothing is unreachable");
-  const size_t listed = std::min(all.size(), kListedMax);
-  return absl::StrCat(
-      "the controller could not reach ", absl::StrJoin(all.begin(), all.begin() + listed, ", "),
-      listed == all.size() ? "" : absl::StrCat(" and ", all.size() - listed, " more"),
-      "; the sandbox has no outside network, and only `images` or `app-stub` serve Pods and "
-      "Services");
+void ExcuseStoppedErrors(const protocol::Observations& observed, Health& health) {
+  const bool has_failed_call = !observed.unreachable().empty() ||
+                               !observed.failed_calls().empty() ||
+                               !observed.unanswered_calls().empty();
+  if (has_failed_call || !std::ranges::all_of(health.problems, &Problem::has_stopped)) return;
+  for (const Problem& problem : health.problems) health.warnings.push_back(problem.text);
+  health.problems.clear();
 }
 
 std::string WithCauseOrRemedy(const Problem& problem, const Health& health) {
   if (!problem.cause.empty()) return absl::StrCat(problem.text, "; it ", problem.cause);
   if (ConcernsTheOutcome(problem) && !health.unreachable.empty())
-    return absl::StrCat(problem.text, "; ", UnreachableText(health));
+    return absl::StrCat(problem.text, "; ", UnreachableText(health.unreachable[0]));
   if (problem.kind != Problem::Kind::kUnready) return problem.text;
   const char* remedy = problem.lacks_input ? "create what it needs with `apply: [FILE]`, or " : "";
   return absl::StrCat(problem.text, "; ", remedy,

@@ -21,7 +21,8 @@ struct Health {
   Problems problems = {};
   // As in Readiness. It may end with a note on the application stub.
   std::vector<std::string> conditions = {};
-  std::vector<std::string> unreachable = {};  // As in protocol::Observations.
+  std::vector<protocol::Unreachable> unreachable = {};
+  std::vector<std::string> warnings = {};  // See ExcuseStoppedErrors.
 };
 
 // Returns an empty result if the sandbox has failed.
@@ -33,8 +34,9 @@ std::optional<Problem> BlockedStepIn(const protocol::Observations& observed);
 // Returns the problem of a stub's binary file that differs between the reference runs.
 Problem OpaqueFileProblem(const std::string& path);
 
-// Returns a sentence on `health.unreachable`, which must not be empty.
-std::string UnreachableText(const Health& health);
+// Turns the logged errors that no longer recur into warnings, unless there is another problem or a
+// call to the application has failed. Call it only for a run with evidence of success.
+void ExcuseStoppedErrors(const protocol::Observations& observed, Health& health);
 
 // Returns the text of one of `health.problems`, followed by what else was observed to be stuck or
 // out of reach, or else by the rule that would accept it.

@@ -11,6 +11,7 @@
 #include "google/protobuf/text_format.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/readiness.h"
+#include "try/oracles/unreachable.h"
 
 namespace try_ {
 namespace health_test {
@@ -96,6 +97,34 @@ TEST(HealthTest, AnErrorCountsIfItIsRepeatedAndNoChangeFollows) {
   EXPECT_TRUE(IsLastingLine("OTHER", {"{count: 3 times_ns: 0}"}));
   EXPECT_TRUE(IsLastingLine("OTHER", {StreakOf(2, 100, "end: CHANGE"), StreakOf(1, 100)}));
   EXPECT_FALSE(IsLastingLine("OTHER", {StreakOf(3, 100, "end: CHANGE")}));
+}
+
+TEST(HealthTest, AnErrorThatHasStoppedOnlyWarnsUnlessSomethingElseHasFailed) {
+  const auto only_warns = [](int64_t gap_ms, const std::string& more) {
+    const RunRecord run = Observed("logged_errors {streaks " +
+                                   StreakOf(3, gap_ms, "quiet_ns: 600000000000") + "} " + more);
+    Health health = HealthOf(run);
+    ExcuseStoppedErrors(run.observations, health);
+    EXPECT_NE(health.problems.empty(), health.warnings.empty());
+    return health.problems.empty();
+  };
+  EXPECT_TRUE(only_warns(1'000, ""));
+  EXPECT_FALSE(only_warns(300'000, ""));
+  for (const char* failure :
+       {"unreachable {}", "failed_calls: 'a'", "unanswered_calls: 'a'", "panics: 'a'"})
+    EXPECT_FALSE(only_warns(1'000, failure)) << failure;
+}
+
+TEST(HealthTest, TheSettingsForAnUnreachableServerFollowFromItsProtocol) {
+  const auto settings_for = [](const std::string& fields) {
+    return SettingsToReach(Observed("unreachable {" + fields + "}").observations.unreachable(0));
+  };
+  EXPECT_EQ(settings_for("host: 'db' port: 5432 protocol: POSTGRES is_secret: true"),
+            "`postgres: {}` and `hosts: [HOST]`");
+  EXPECT_EQ(settings_for("host: 'db' port: 6432 protocol: POSTGRES is_listed: true"),
+            "`postgres: {port: 6432}`");
+  EXPECT_EQ(settings_for("object: 'Pod a' port: 5432 protocol: HTTP"), "`rest-api: {port: 5432}`");
+  EXPECT_EQ(settings_for("host: 'db' port: 3306"), "a `dependency` and `hosts: [db]`");
 }
 
 TEST(HealthTest, ADeletionDoesNotResolveAnError) {
@@ -289,9 +318,9 @@ TEST(ReadinessTest, TheCauseLeadsToTheDeepestStuckObject) {
 
 TEST(ReadinessTest, AnUnreachableApplicationIsNamedInsteadOfARule) {
   const Health health =
-      HealthOf(Observed(View(App(Is("Ready", "False"))) + "unreachable: 'port 1 of Pod a'"));
+      HealthOf(Observed(View(App(Is("Ready", "False"))) + "unreachable {port: 1 object: 'Pod a'}"));
   EXPECT_THAT(WithCauseOrRemedy(health.problems.at(0), health),
-              HasSubstr("Ready=False; the controller could not reach port 1 of Pod a; "));
+              HasSubstr("Ready=False; the controller could not reach port 1 of Pod a"));
 }
 
 TEST(ReadinessTest, ListsTheConditions) {

@@ -28,6 +28,7 @@ struct Problem {
   std::string text = {};     // One line for the user.
   std::string cause = {};    // For kUnready, the chain of owners down to a stuck object, if any.
   bool lacks_input = false;  // For kUnready, whether it is about a Pod that cannot start.
+  bool has_stopped = false;  // For kError, whether it is a logged error that no longer recurs.
 };
 using Problems = std::vector<Problem>;
 

@@ -27,6 +27,11 @@ std::string CreationsText(const RunRecord& run) {
     if (write.by() == WriteRecord::CONTROLLER)
       names_by_kind[write.kind()].insert(JoinPath({write.namespace_(), write.name()}));
   }
+  const bool changes_application = absl::c_any_of(run.writes, [](const WriteRecord& write) {
+    return write.changed() && (write.verb() == "change" || write.group() == "application");
+  });
+  if (names_by_kind.empty() && changes_application)
+    return "the controller created no object, but the state outside the cluster has changed";
   if (names_by_kind.empty())
     return "warning: the controller created nothing; if it should have, a pass would test little";
   std::vector<std::string> counts;

@@ -10,11 +10,29 @@ namespace try_ {
 namespace {
 
 constexpr char kNotImitated[] = "not imitated: ";
+constexpr char kApplicationNote[] = "application: ";
+constexpr char kUnansweredNote[] = "unanswered: ";
+constexpr char kWarningNote[] = "warning: ";
 
 void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) {
   for (const protocol::MissingFeature& feature : run.observations.missing_features()) {
     notes.insert(absl::StrCat(kNotImitated, feature.name(), "; ", feature.remedy()));
   }
+  for (const std::string& note : run.observations.application_notes())
+    notes.insert(kApplicationNote + note);
+  for (const std::string& call : run.observations.unanswered_calls())
+    notes.insert(kUnansweredNote + call);
+}
+
+// Returns a line that counts the notes with a prefix and quotes the first, or "" if there is none.
+std::string CountedNotes(const std::set<std::string>& notes, const char* prefix, const char* noun) {
+  std::vector<absl::string_view> found;
+  for (absl::string_view note : notes) {
+    if (absl::ConsumePrefix(&note, prefix)) found.push_back(note);
+  }
+  if (found.empty()) return "";
+  return absl::StrCat(prefix, reports::Plural(found.size(), noun),
+                      found.size() == 1 ? ", " : ", such as ", found[0], "\n");
 }
 
 }  // namespace
@@ -25,17 +43,18 @@ void AddMissingFeatures(const SearchView& search, reports::Result& result) {
   for (const RunResult& run : search.exploration.results) {
     for (const Segment& segment : run.history) CollectMissingFeatures(*segment.record, notes);
   }
+  for (const std::string& warning : search.reference.health.warnings)
+    notes.insert(kWarningNote + warning);
   for (const std::string& note : notes) result.add_notes(note);
 }
 
 std::string MissingFeaturesText(const std::set<std::string>& notes) {
-  std::vector<absl::string_view> features;
-  for (absl::string_view note : notes) {
-    if (absl::ConsumePrefix(&note, kNotImitated)) features.push_back(note);
+  std::string text = CountedNotes(notes, kWarningNote, "stopped error");
+  for (const std::string& note : notes) {
+    if (note.starts_with(kApplicationNote)) absl::StrAppend(&text, note, "\n");
   }
-  if (features.empty()) return "";
-  return absl::StrCat(kNotImitated, reports::Plural(features.size(), "feature"),
-                      features.size() == 1 ? ", " : ", such as ", features[0], "\n");
+  return absl::StrCat(text, CountedNotes(notes, kUnansweredNote, "call"),
+                      CountedNotes(notes, kNotImitated, "feature"));
 }
 
 }  // namespace try_

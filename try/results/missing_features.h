@@ -1,5 +1,6 @@
 // Reports the kinds and fields that the runs have used, but that the sandbox's built-in controllers
-// ignore. See: docs/try/cluster.md
+// ignore, and what is imitated or not compared in the application.
+// See: docs/try/cluster.md, docs/try/applications.md
 
 #ifndef TRY_RESULTS_MISSING_FEATURES_H_
 #define TRY_RESULTS_MISSING_FEATURES_H_
@@ -13,10 +14,11 @@
 namespace try_ {
 
 // Adds a note for each such feature of the reference run or of a tested run, with its remedy.
+// Also adds those on the application, and the warnings of the reference run.
 void AddMissingFeatures(const SearchView& search, reports::Result& result);
 
-// Returns one line that counts those notes among `notes` and quotes one of them, or "" if there are
-// none.
+// Returns the lines for those notes among `notes`. A kind that may have many gets one line, which
+// counts them and quotes the first.
 std::string MissingFeaturesText(const std::set<std::string>& notes);
 
 }  // namespace try_

@@ -14,6 +14,7 @@
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
+#include "try/oracles/unreachable.h"
 #include "try/results/inner_values.h"
 #include "try/results/result.h"
 #include "try/results/schedule_file.h"
@@ -108,8 +109,32 @@ void Output::WarnOfBug(const std::string& prefix, const RunResult& bug,
       absl::StrCat(prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
 }
 
-void Output::WarnOfUnreachable(const Reference& reference) const {
-  if (!reference.health.unreachable.empty()) Warn(UnreachableText(reference.health));
+std::string Output::TextOfUnreachable(const protocol::Unreachable& call) const {
+  return Redactor().Redact(UnreachableText(call));
+}
+
+// Only the host is redacted, because a sample's password is often the word "postgres".
+std::string Output::SettingsFor(protocol::Unreachable call) const {
+  call.set_host(Redactor().Redact(call.host()));
+  return SettingsToReach(call);
+}
+
+void Output::WarnOfFailedCalls(const Reference& reference) const {
+  constexpr size_t kListedMax = 3;
+  if (reference.run == nullptr) return;
+  const protocol::Observations& observed = reference.run->observations;
+  const std::vector<protocol::Unreachable>& calls = reference.health.unreachable;
+  for (size_t at = 0; at < std::min(calls.size(), kListedMax); ++at) {
+    Warn(UnreachableText(calls[at]));
+    base::Warn("to serve that call, the project file needs " + SettingsFor(calls[at]));
+  }
+  if (calls.size() > kListedMax)
+    base::Warn("and " + reports::Plural(calls.size() - kListedMax, "more unreachable server"));
+  for (const std::string& call : observed.unanswered_calls())
+    Warn("`rest-api` could not answer " + call);
+  // A working controller may expect errors, such as "already exists".
+  if (reference.status.ok() && reference.success.IsProven()) return;
+  WarnOfEach("failed call", {observed.failed_calls().begin(), observed.failed_calls().end()});
 }
 
 void Output::Print(const std::string& text) const { reports::Print(Redactor().Redact(text)); }

@@ -35,8 +35,11 @@ class Output {
   void WarnOfEach(const std::string& label, const std::vector<std::string>& lines) const;
   // Prints a bug that the search has just found, and the command that replays it, if there is one.
   void WarnOfBug(const std::string& prefix, const RunResult& bug, const std::string& replay) const;
-  // Prints the hosts and ports that the controller could not reach, if any.
-  void WarnOfUnreachable(const Reference& reference) const;
+  // These return the redacted results of UnreachableText and SettingsToReach.
+  std::string TextOfUnreachable(const protocol::Unreachable& call) const;
+  std::string SettingsFor(protocol::Unreachable call) const;
+  // Prints the controller's calls that have reached no server, had no answer or were rejected.
+  void WarnOfFailedCalls(const Reference& reference) const;
 
   // These print to standard output.
 

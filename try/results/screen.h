@@ -24,7 +24,7 @@ std::string TriggersText(const reports::Result& result, const std::string& confi
 std::string WorkloadsText(const std::vector<reports::Result>& workloads);
 
 // Returns a line that counts the faults that were skipped, the masked fields and the notes, or ""
-// if there are none. The line of MissingFeaturesText precedes it.
+// if there are none. The lines of MissingFeaturesText precede it.
 std::string OmissionsText(const std::vector<reports::Result>& workloads);
 
 }  // namespace try_

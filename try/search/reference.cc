@@ -175,6 +175,8 @@ void SetHealth(const RunRecord& without_faults, Session& session, Reference& ref
   std::erase_if(reference.success.unproven, [&](const Unproven& one) {
     return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
   });
+  if (has_converged && reference.success.IsProven())
+    ExcuseStoppedErrors(without_faults.observations, health);
   for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem, health);
   reference.health = std::move(health);
 }

@@ -82,7 +82,7 @@ void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected,
   if (!planner.options().has_images && planner.options().thorough && has_running_stub)
     selection.unplanned.emplace_back(
         "more than two crashes: not while `pod-stub` runs, or with files in the controller's "
-        "claims");
+        "claims, or with a `dependency` that has no dump");
   for (std::string& limit : LimitsOfContainers(*reference.run, session.campaign()))
     selection.unplanned.push_back(std::move(limit));
   for (const std::string& image : reference.run->observations.unused_images())

@@ -237,7 +237,7 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
   snapshot.external_digest = stored.external();
   snapshot.steps_done = stored.steps_done();
-  snapshot.has_hidden_state = stored.has_origin();
+  snapshot.has_hidden_state = stored.has_origin() && !stored.origin().is_dumped();
   snapshot.key = KeyOfContent(snapshot, id);
   base::Hasher field_owners;
   for (const auto& [subject, object] : snapshot.objects) field_owners.Hash(object->field_owners);

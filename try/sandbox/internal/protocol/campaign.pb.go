@@ -292,15 +292,24 @@ type Campaign struct {
 	// A shell command that serves the controller's calls to Services and Pods. It listens on
 	// 127.0.0.1 at the containers' ports, and keeps its state in files in `$STUB_DIR`.
 	AppStub *string `protobuf:"bytes,62,opt,name=app_stub,json=appStub" json:"app_stub,omitempty"`
-	// A shell command that runs a service, such as a database. It starts again for each run, before
-	// `dependency-restore` and the controller.
+	// A shell command that runs a service, such as a database. It keeps its data when the controller
+	// crashes.
 	Dependency *string `protobuf:"bytes,63,opt,name=dependency" json:"dependency,omitempty"`
-	// A shell command that prints the dependency's state, which becomes part of each snapshot.
+	// A shell command that prints the dependency's state, which is then compared between runs.
 	DependencyDump *string `protobuf:"bytes,64,opt,name=dependency_dump,json=dependencyDump" json:"dependency_dump,omitempty"`
-	// A shell command that restores that state from standard input.
+	// A shell command that restores that state from standard input, in a dependency that has just
+	// started. By default, Stopgap restores it by repeating the history.
 	DependencyRestore *string `protobuf:"bytes,65,opt,name=dependency_restore,json=dependencyRestore" json:"dependency_restore,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Runs this machine's PostgreSQL as the `dependency`. `{}` selects the defaults.
+	Postgres *Postgres `protobuf:"bytes,80,opt,name=postgres" json:"postgres,omitempty"`
+	// Imitates a REST API that stores what it is sent, in place of an `app-stub`. `{}` selects the
+	// defaults.
+	RestApi *RestApi `protobuf:"bytes,81,opt,name=rest_api,json=restApi" json:"rest_api,omitempty"`
+	// Host names that lead to `postgres`, `rest-api`, `dependency` and `app-stub`, such as
+	// `[db.example.com]`. They are in lowercase, and have no port. An IP address is not allowed.
+	Hosts         []string `protobuf:"bytes,82,rep,name=hosts" json:"hosts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 // Default values for Campaign fields.
@@ -627,6 +636,311 @@ func (x *Campaign) GetDependencyRestore() string {
 	return ""
 }
 
+func (x *Campaign) GetPostgres() *Postgres {
+	if x != nil {
+		return x.Postgres
+	}
+	return nil
+}
+
+func (x *Campaign) GetRestApi() *RestApi {
+	if x != nil {
+		return x.RestApi
+	}
+	return nil
+}
+
+func (x *Campaign) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+// A real [PostgreSQL server](applications.md#postgresql), without TLS.
+type Postgres struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The server's port.
+	Port *uint32 `protobuf:"varint,1,opt,name=port,def=5432" json:"port,omitempty"`
+	// The superuser as which the controller logs in.
+	User *string `protobuf:"bytes,2,opt,name=user,def=postgres" json:"user,omitempty"`
+	// That user's password. By default, any password is accepted. Schedules contain this value.
+	Password *string `protobuf:"bytes,3,opt,name=password" json:"password,omitempty"`
+	// Databases that exist from the start, beside `postgres`.
+	Databases []string `protobuf:"bytes,4,rep,name=databases" json:"databases,omitempty"`
+	// SQL that prepares the server. `psql` runs it as `user` in the first of `databases`, or else in
+	// `postgres`.
+	Setup         *string `protobuf:"bytes,5,opt,name=setup" json:"setup,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+// Default values for Postgres fields.
+const (
+	Default_Postgres_Port = uint32(5432)
+	Default_Postgres_User = string("postgres")
+)
+
+func (x *Postgres) Reset() {
+	*x = Postgres{}
+	mi := &file_try_config_campaign_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Postgres) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Postgres) ProtoMessage() {}
+
+func (x *Postgres) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Postgres.ProtoReflect.Descriptor instead.
+func (*Postgres) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Postgres) GetPort() uint32 {
+	if x != nil && x.Port != nil {
+		return *x.Port
+	}
+	return Default_Postgres_Port
+}
+
+func (x *Postgres) GetUser() string {
+	if x != nil && x.User != nil {
+		return *x.User
+	}
+	return Default_Postgres_User
+}
+
+func (x *Postgres) GetPassword() string {
+	if x != nil && x.Password != nil {
+		return *x.Password
+	}
+	return ""
+}
+
+func (x *Postgres) GetDatabases() []string {
+	if x != nil {
+		return x.Databases
+	}
+	return nil
+}
+
+func (x *Postgres) GetSetup() string {
+	if x != nil && x.Setup != nil {
+		return *x.Setup
+	}
+	return ""
+}
+
+// An imitated [REST API](applications.md#a-rest-api). In the pattern of a path, `*` stands for a
+// text without a slash, and `**` for any text.
+type RestApi struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The port for both HTTP and HTTPS; behind a Service, its target port. By default, 80 and 443.
+	Port *uint32 `protobuf:"varint,1,opt,name=port" json:"port,omitempty"`
+	// The fields that identify an item, such as `[id, name]`. The default is `[id]`.
+	//
+	// Each is unique in its collection, and can stand for the item in a path. A POST that lacks the
+	// first gets a generated one.
+	Keys []string `protobuf:"bytes,2,rep,name=keys" json:"keys,omitempty"`
+	// Fields that a new item gets unless it has them, such as `{id: $number, secret: $uuid, state:
+	// ready}`. `$uuid` and `$number` are random, and `$time` is the current time.
+	Generated *string `protobuf:"bytes,3,opt,name=generated" json:"generated,omitempty"`
+	// Fixed bodies for calls that store nothing, such as `{GET /health: {status: ok}}`.
+	Answers *string `protobuf:"bytes,4,opt,name=answers" json:"answers,omitempty"`
+	// Patterns for all paths that are lists, such as `[/api/user, /api/user/*/token]`.
+	//
+	// By default, a segment that ends in `s` is a list, unless it follows one.
+	Collections []string `protobuf:"bytes,5,rep,name=collections" json:"collections,omitempty"`
+	// How calls depart from the defaults, such as `{POST /users: {status: 200}}`.
+	//
+	// Each value comes from the first entry that matches the call and has it.
+	Calls         []*RestCall `protobuf:"bytes,6,rep,name=calls" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestApi) Reset() {
+	*x = RestApi{}
+	mi := &file_try_config_campaign_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestApi) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestApi) ProtoMessage() {}
+
+func (x *RestApi) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestApi.ProtoReflect.Descriptor instead.
+func (*RestApi) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RestApi) GetPort() uint32 {
+	if x != nil && x.Port != nil {
+		return *x.Port
+	}
+	return 0
+}
+
+func (x *RestApi) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *RestApi) GetGenerated() string {
+	if x != nil && x.Generated != nil {
+		return *x.Generated
+	}
+	return ""
+}
+
+func (x *RestApi) GetAnswers() string {
+	if x != nil && x.Answers != nil {
+		return *x.Answers
+	}
+	return ""
+}
+
+func (x *RestApi) GetCollections() []string {
+	if x != nil {
+		return x.Collections
+	}
+	return nil
+}
+
+func (x *RestApi) GetCalls() []*RestCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// The form of some calls to the imitated REST API.
+type RestCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A call is the pattern of a path, which a method may precede, such as `PUT /users/*`.
+	Call *string `protobuf:"bytes,1,opt,name=call" json:"call,omitempty"`
+	// The HTTP status after success.
+	Status *uint32 `protobuf:"varint,2,opt,name=status" json:"status,omitempty"`
+	// The field of the request's body that holds the item.
+	Request *string `protobuf:"bytes,3,opt,name=request" json:"request,omitempty"`
+	// The response with one item, such as `{data: $value}` or `{userId: $value.id}`.
+	Response *string `protobuf:"bytes,4,opt,name=response" json:"response,omitempty"`
+	// The response with a list, such as `{items: $value, total: $count}`.
+	List *string `protobuf:"bytes,5,opt,name=list" json:"list,omitempty"`
+	// The usual call that has the same effect: a method, or one with a path, such as `PUT
+	// /users/$1`.
+	//
+	// `$1` is the text of the pattern's first wildcard. `$name` is that parameter of the query, or
+	// that field of the item in the request.
+	As            *string `protobuf:"bytes,6,opt,name=as" json:"as,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestCall) Reset() {
+	*x = RestCall{}
+	mi := &file_try_config_campaign_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestCall) ProtoMessage() {}
+
+func (x *RestCall) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestCall.ProtoReflect.Descriptor instead.
+func (*RestCall) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RestCall) GetCall() string {
+	if x != nil && x.Call != nil {
+		return *x.Call
+	}
+	return ""
+}
+
+func (x *RestCall) GetStatus() uint32 {
+	if x != nil && x.Status != nil {
+		return *x.Status
+	}
+	return 0
+}
+
+func (x *RestCall) GetRequest() string {
+	if x != nil && x.Request != nil {
+		return *x.Request
+	}
+	return ""
+}
+
+func (x *RestCall) GetResponse() string {
+	if x != nil && x.Response != nil {
+		return *x.Response
+	}
+	return ""
+}
+
+func (x *RestCall) GetList() string {
+	if x != nil && x.List != nil {
+		return *x.List
+	}
+	return ""
+}
+
+func (x *RestCall) GetAs() string {
+	if x != nil && x.As != nil {
+		return *x.As
+	}
+	return ""
+}
+
 // A process of the operator. With `install`, it stands for one of the bundle's containers.
 type Process struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -667,7 +981,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_try_config_campaign_proto_msgTypes[2]
+	mi := &file_try_config_campaign_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +993,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[2]
+	mi := &file_try_config_campaign_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +1006,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{2}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Process) GetCommand() []string {
@@ -762,7 +1076,7 @@ type Arguments struct {
 
 func (x *Arguments) Reset() {
 	*x = Arguments{}
-	mi := &file_try_config_campaign_proto_msgTypes[3]
+	mi := &file_try_config_campaign_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +1088,7 @@ func (x *Arguments) String() string {
 func (*Arguments) ProtoMessage() {}
 
 func (x *Arguments) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[3]
+	mi := &file_try_config_campaign_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +1101,7 @@ func (x *Arguments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arguments.ProtoReflect.Descriptor instead.
 func (*Arguments) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{3}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Arguments) GetWords() []string {
@@ -807,7 +1121,7 @@ type Paths struct {
 
 func (x *Paths) Reset() {
 	*x = Paths{}
-	mi := &file_try_config_campaign_proto_msgTypes[4]
+	mi := &file_try_config_campaign_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +1133,7 @@ func (x *Paths) String() string {
 func (*Paths) ProtoMessage() {}
 
 func (x *Paths) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[4]
+	mi := &file_try_config_campaign_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +1146,7 @@ func (x *Paths) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Paths.ProtoReflect.Descriptor instead.
 func (*Paths) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{4}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Paths) GetPaths() []string {
@@ -870,7 +1184,7 @@ const (
 
 func (x *Install) Reset() {
 	*x = Install{}
-	mi := &file_try_config_campaign_proto_msgTypes[5]
+	mi := &file_try_config_campaign_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +1196,7 @@ func (x *Install) String() string {
 func (*Install) ProtoMessage() {}
 
 func (x *Install) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[5]
+	mi := &file_try_config_campaign_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +1209,7 @@ func (x *Install) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Install.ProtoReflect.Descriptor instead.
 func (*Install) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{5}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Install) GetSource() isInstall_Source {
@@ -1007,7 +1321,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_try_config_campaign_proto_msgTypes[6]
+	mi := &file_try_config_campaign_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1333,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[6]
+	mi := &file_try_config_campaign_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1346,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{6}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Image) GetName() string {
@@ -1146,7 +1460,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_try_config_campaign_proto_msgTypes[7]
+	mi := &file_try_config_campaign_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1158,7 +1472,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[7]
+	mi := &file_try_config_campaign_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1171,7 +1485,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{7}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Client) GetCommand() string {
@@ -1206,7 +1520,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_try_config_campaign_proto_msgTypes[8]
+	mi := &file_try_config_campaign_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1532,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[8]
+	mi := &file_try_config_campaign_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1545,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{8}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Step) GetAction() isStep_Action {
@@ -1360,7 +1674,7 @@ type Patch struct {
 
 func (x *Patch) Reset() {
 	*x = Patch{}
-	mi := &file_try_config_campaign_proto_msgTypes[9]
+	mi := &file_try_config_campaign_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1372,7 +1686,7 @@ func (x *Patch) String() string {
 func (*Patch) ProtoMessage() {}
 
 func (x *Patch) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[9]
+	mi := &file_try_config_campaign_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1699,7 @@ func (x *Patch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Patch.ProtoReflect.Descriptor instead.
 func (*Patch) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{9}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Patch) GetObject() string {
@@ -1453,7 +1767,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_try_config_campaign_proto_msgTypes[10]
+	mi := &file_try_config_campaign_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1779,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[10]
+	mi := &file_try_config_campaign_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1792,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{10}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Rule) GetMatch() *Match {
@@ -1537,7 +1851,7 @@ type Match struct {
 
 func (x *Match) Reset() {
 	*x = Match{}
-	mi := &file_try_config_campaign_proto_msgTypes[11]
+	mi := &file_try_config_campaign_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1863,7 @@ func (x *Match) String() string {
 func (*Match) ProtoMessage() {}
 
 func (x *Match) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[11]
+	mi := &file_try_config_campaign_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1876,7 @@ func (x *Match) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Match.ProtoReflect.Descriptor instead.
 func (*Match) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{11}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Match) GetId() []string {
@@ -1671,7 +1985,7 @@ type FaultMatch struct {
 
 func (x *FaultMatch) Reset() {
 	*x = FaultMatch{}
-	mi := &file_try_config_campaign_proto_msgTypes[12]
+	mi := &file_try_config_campaign_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1997,7 @@ func (x *FaultMatch) String() string {
 func (*FaultMatch) ProtoMessage() {}
 
 func (x *FaultMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[12]
+	mi := &file_try_config_campaign_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1696,7 +2010,7 @@ func (x *FaultMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultMatch.ProtoReflect.Descriptor instead.
 func (*FaultMatch) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{12}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FaultMatch) GetKind() []string {
@@ -1813,7 +2127,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xa1\x0f\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xcc\x10\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1875,7 +2189,33 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"dependency\x18? \x01(\tR\n" +
 	"dependency\x12'\n" +
 	"\x0fdependency_dump\x18@ \x01(\tR\x0edependencyDump\x12-\n" +
-	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\"\xe8\x02\n" +
+	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\x121\n" +
+	"\bpostgres\x18P \x01(\v2\x15.try_.config.PostgresR\bpostgres\x12/\n" +
+	"\brest_api\x18Q \x01(\v2\x14.try_.config.RestApiR\arestApi\x12E\n" +
+	"\x05hosts\x18R \x03(\tB/\x82\xb5\x18+B\x1e^[a-z0-9_-]+([.][a-z0-9_-]+)*$J\t^[0-9.]+$R\x05hosts\"\xb1\x01\n" +
+	"\bPostgres\x12(\n" +
+	"\x04port\x18\x01 \x01(\r:\x045432B\x0e\x82\xb5\x18\n" +
+	"Z\x011b\x0565535R\x04port\x12+\n" +
+	"\x04user\x18\x02 \x01(\t:\bpostgresB\r\x82\xb5\x18\tB\a^[^\"]+$R\x04user\x12\x1a\n" +
+	"\bpassword\x18\x03 \x01(\tR\bpassword\x12\x1c\n" +
+	"\tdatabases\x18\x04 \x03(\tR\tdatabases\x12\x14\n" +
+	"\x05setup\x18\x05 \x01(\tR\x05setup\"\xe2\x01\n" +
+	"\aRestApi\x12\"\n" +
+	"\x04port\x18\x01 \x01(\rB\x0e\x82\xb5\x18\n" +
+	"Z\x011b\x0565535R\x04port\x12\x12\n" +
+	"\x04keys\x18\x02 \x03(\tR\x04keys\x12$\n" +
+	"\tgenerated\x18\x03 \x01(\tB\x06\x82\xb5\x18\x020\x01R\tgenerated\x12 \n" +
+	"\aanswers\x18\x04 \x01(\tB\x06\x82\xb5\x18\x020\x01R\aanswers\x12*\n" +
+	"\vcollections\x18\x05 \x03(\tB\b\x82\xb5\x18\x04B\x02^/R\vcollections\x12+\n" +
+	"\x05calls\x18\x06 \x03(\v2\x15.try_.config.RestCallR\x05calls\"\xfc\x01\n" +
+	"\bRestCall\x12/\n" +
+	"\x04call\x18\x01 \x01(\tB\x1b\x82\xb5\x18\x17 \x01B\x13^([A-Z]+ )?/[^ ?]*$R\x04call\x12&\n" +
+	"\x06status\x18\x02 \x01(\rB\x0e\x82\xb5\x18\n" +
+	"Z\x03200b\x03599R\x06status\x12\x18\n" +
+	"\arequest\x18\x03 \x01(\tR\arequest\x12\"\n" +
+	"\bresponse\x18\x04 \x01(\tB\x06\x82\xb5\x18\x020\x01R\bresponse\x12\x1a\n" +
+	"\x04list\x18\x05 \x01(\tB\x06\x82\xb5\x18\x020\x01R\x04list\x12=\n" +
+	"\x02as\x18\x06 \x01(\tB-\x82\xb5\x18)B'^(GET|POST|PUT|PATCH|DELETE)( /[^ ]*)?$R\x02as\"\xe8\x02\n" +
 	"\aProcess\x12\"\n" +
 	"\acommand\x18\x01 \x03(\tB\b\x82\xb5\x18\x04\x18\x018\x01R\acommand\x12*\n" +
 	"\x04args\x18\x02 \x01(\v2\x16.try_.config.ArgumentsR\x04args\x12%\n" +
@@ -1982,45 +2322,51 @@ func file_try_config_campaign_proto_rawDescGZIP() []byte {
 	return file_try_config_campaign_proto_rawDescData
 }
 
-var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_try_config_campaign_proto_goTypes = []any{
 	(*Setting)(nil),                   // 0: try_.config.Setting
 	(*Campaign)(nil),                  // 1: try_.config.Campaign
-	(*Process)(nil),                   // 2: try_.config.Process
-	(*Arguments)(nil),                 // 3: try_.config.Arguments
-	(*Paths)(nil),                     // 4: try_.config.Paths
-	(*Install)(nil),                   // 5: try_.config.Install
-	(*Image)(nil),                     // 6: try_.config.Image
-	(*Client)(nil),                    // 7: try_.config.Client
-	(*Step)(nil),                      // 8: try_.config.Step
-	(*Patch)(nil),                     // 9: try_.config.Patch
-	(*Rule)(nil),                      // 10: try_.config.Rule
-	(*Match)(nil),                     // 11: try_.config.Match
-	(*FaultMatch)(nil),                // 12: try_.config.FaultMatch
-	(*descriptorpb.FieldOptions)(nil), // 13: google.protobuf.FieldOptions
+	(*Postgres)(nil),                  // 2: try_.config.Postgres
+	(*RestApi)(nil),                   // 3: try_.config.RestApi
+	(*RestCall)(nil),                  // 4: try_.config.RestCall
+	(*Process)(nil),                   // 5: try_.config.Process
+	(*Arguments)(nil),                 // 6: try_.config.Arguments
+	(*Paths)(nil),                     // 7: try_.config.Paths
+	(*Install)(nil),                   // 8: try_.config.Install
+	(*Image)(nil),                     // 9: try_.config.Image
+	(*Client)(nil),                    // 10: try_.config.Client
+	(*Step)(nil),                      // 11: try_.config.Step
+	(*Patch)(nil),                     // 12: try_.config.Patch
+	(*Rule)(nil),                      // 13: try_.config.Rule
+	(*Match)(nil),                     // 14: try_.config.Match
+	(*FaultMatch)(nil),                // 15: try_.config.FaultMatch
+	(*descriptorpb.FieldOptions)(nil), // 16: google.protobuf.FieldOptions
 }
 var file_try_config_campaign_proto_depIdxs = []int32{
-	2,  // 0: try_.config.Campaign.processes:type_name -> try_.config.Process
-	5,  // 1: try_.config.Campaign.install:type_name -> try_.config.Install
+	5,  // 0: try_.config.Campaign.processes:type_name -> try_.config.Process
+	8,  // 1: try_.config.Campaign.install:type_name -> try_.config.Install
 	1,  // 2: try_.config.Campaign.workloads:type_name -> try_.config.Campaign
-	8,  // 3: try_.config.Campaign.steps:type_name -> try_.config.Step
-	10, // 4: try_.config.Campaign.rules:type_name -> try_.config.Rule
-	6,  // 5: try_.config.Campaign.images:type_name -> try_.config.Image
-	7,  // 6: try_.config.Campaign.verify:type_name -> try_.config.Client
-	3,  // 7: try_.config.Process.args:type_name -> try_.config.Arguments
-	4,  // 8: try_.config.Install.manifests:type_name -> try_.config.Paths
-	9,  // 9: try_.config.Step.patch:type_name -> try_.config.Patch
-	7,  // 10: try_.config.Step.run:type_name -> try_.config.Client
-	11, // 11: try_.config.Rule.match:type_name -> try_.config.Match
-	12, // 12: try_.config.Match.fault:type_name -> try_.config.FaultMatch
-	12, // 13: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
-	13, // 14: try_.config.setting:extendee -> google.protobuf.FieldOptions
-	0,  // 15: try_.config.setting:type_name -> try_.config.Setting
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	15, // [15:16] is the sub-list for extension type_name
-	14, // [14:15] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	11, // 3: try_.config.Campaign.steps:type_name -> try_.config.Step
+	13, // 4: try_.config.Campaign.rules:type_name -> try_.config.Rule
+	9,  // 5: try_.config.Campaign.images:type_name -> try_.config.Image
+	10, // 6: try_.config.Campaign.verify:type_name -> try_.config.Client
+	2,  // 7: try_.config.Campaign.postgres:type_name -> try_.config.Postgres
+	3,  // 8: try_.config.Campaign.rest_api:type_name -> try_.config.RestApi
+	4,  // 9: try_.config.RestApi.calls:type_name -> try_.config.RestCall
+	6,  // 10: try_.config.Process.args:type_name -> try_.config.Arguments
+	7,  // 11: try_.config.Install.manifests:type_name -> try_.config.Paths
+	12, // 12: try_.config.Step.patch:type_name -> try_.config.Patch
+	10, // 13: try_.config.Step.run:type_name -> try_.config.Client
+	14, // 14: try_.config.Rule.match:type_name -> try_.config.Match
+	15, // 15: try_.config.Match.fault:type_name -> try_.config.FaultMatch
+	15, // 16: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
+	16, // 17: try_.config.setting:extendee -> google.protobuf.FieldOptions
+	0,  // 18: try_.config.setting:type_name -> try_.config.Setting
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	18, // [18:19] is the sub-list for extension type_name
+	17, // [17:18] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_try_config_campaign_proto_init() }
@@ -2028,18 +2374,18 @@ func file_try_config_campaign_proto_init() {
 	if File_try_config_campaign_proto != nil {
 		return
 	}
-	file_try_config_campaign_proto_msgTypes[5].OneofWrappers = []any{
+	file_try_config_campaign_proto_msgTypes[8].OneofWrappers = []any{
 		(*Install_Kustomize)(nil),
 		(*Install_Helm)(nil),
 		(*Install_Manifests)(nil),
 	}
-	file_try_config_campaign_proto_msgTypes[6].OneofWrappers = []any{
+	file_try_config_campaign_proto_msgTypes[9].OneofWrappers = []any{
 		(*Image_Pull)(nil),
 		(*Image_Layout)(nil),
 		(*Image_Archive)(nil),
 		(*Image_Directory)(nil),
 	}
-	file_try_config_campaign_proto_msgTypes[8].OneofWrappers = []any{
+	file_try_config_campaign_proto_msgTypes[11].OneofWrappers = []any{
 		(*Step_Apply)(nil),
 		(*Step_Patch)(nil),
 		(*Step_Delete)(nil),
@@ -2047,7 +2393,7 @@ func file_try_config_campaign_proto_init() {
 		(*Step_Expect)(nil),
 		(*Step_Run)(nil),
 	}
-	file_try_config_campaign_proto_msgTypes[9].OneofWrappers = []any{
+	file_try_config_campaign_proto_msgTypes[12].OneofWrappers = []any{
 		(*Patch_Merge)(nil),
 		(*Patch_File)(nil),
 	}
@@ -2057,7 +2403,7 @@ func file_try_config_campaign_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_config_campaign_proto_rawDesc), len(file_try_config_campaign_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 1,
 			NumServices:   0,
 		},

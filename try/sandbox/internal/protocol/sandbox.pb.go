@@ -147,6 +147,58 @@ func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
+type Unreachable_Protocol int32
+
+const (
+	Unreachable_UNKNOWN  Unreachable_Protocol = 0
+	Unreachable_HTTP     Unreachable_Protocol = 1
+	Unreachable_TLS      Unreachable_Protocol = 2
+	Unreachable_POSTGRES Unreachable_Protocol = 3
+)
+
+// Enum value maps for Unreachable_Protocol.
+var (
+	Unreachable_Protocol_name = map[int32]string{
+		0: "UNKNOWN",
+		1: "HTTP",
+		2: "TLS",
+		3: "POSTGRES",
+	}
+	Unreachable_Protocol_value = map[string]int32{
+		"UNKNOWN":  0,
+		"HTTP":     1,
+		"TLS":      2,
+		"POSTGRES": 3,
+	}
+)
+
+func (x Unreachable_Protocol) Enum() *Unreachable_Protocol {
+	p := new(Unreachable_Protocol)
+	*p = x
+	return p
+}
+
+func (x Unreachable_Protocol) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Unreachable_Protocol) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
+}
+
+func (Unreachable_Protocol) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[2]
+}
+
+func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Unreachable_Protocol.Descriptor instead.
+func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+}
+
 type Obstacle_Kind int32
 
 const (
@@ -189,11 +241,11 @@ func (x Obstacle_Kind) String() string {
 }
 
 func (Obstacle_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
 }
 
 func (Obstacle_Kind) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[2]
+	return &file_try_sandbox_sandbox_proto_enumTypes[3]
 }
 
 func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
@@ -202,7 +254,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -242,11 +294,11 @@ func (x ErrorLine_Topic) String() string {
 }
 
 func (ErrorLine_Topic) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
 }
 
 func (ErrorLine_Topic) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[3]
+	return &file_try_sandbox_sandbox_proto_enumTypes[4]
 }
 
 func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
@@ -255,7 +307,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Streak_End int32
@@ -291,11 +343,11 @@ func (x Streak_End) String() string {
 }
 
 func (Streak_End) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
 }
 
 func (Streak_End) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[4]
+	return &file_try_sandbox_sandbox_proto_enumTypes[5]
 }
 
 func (x Streak_End) Number() protoreflect.EnumNumber {
@@ -304,7 +356,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type Ended_Reason int32
@@ -349,11 +401,11 @@ func (x Ended_Reason) String() string {
 }
 
 func (Ended_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[6].Descriptor()
 }
 
 func (Ended_Reason) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[5]
+	return &file_try_sandbox_sandbox_proto_enumTypes[6]
 }
 
 func (x Ended_Reason) Number() protoreflect.EnumNumber {
@@ -362,7 +414,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type Failure_Source int32
@@ -404,11 +456,11 @@ func (x Failure_Source) String() string {
 }
 
 func (Failure_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[6].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[7].Descriptor()
 }
 
 func (Failure_Source) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[6]
+	return &file_try_sandbox_sandbox_proto_enumTypes[7]
 }
 
 func (x Failure_Source) Number() protoreflect.EnumNumber {
@@ -417,7 +469,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type Facts_Field_Type int32
@@ -453,11 +505,11 @@ func (x Facts_Field_Type) String() string {
 }
 
 func (Facts_Field_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[7].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[8].Descriptor()
 }
 
 func (Facts_Field_Type) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[7]
+	return &file_try_sandbox_sandbox_proto_enumTypes[8]
 }
 
 func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
@@ -466,7 +518,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0, 0}
 }
 
 type Request struct {
@@ -2185,6 +2237,7 @@ func (x *SkippedInput) GetUnusable() bool {
 // group "application", its method as the verb, and a pattern of its path as the subresource.
 // The first command of its kind that the controller sends to a container in a step is an EXTERNAL
 // write with that group, the verb "send", and the command's first words as the subresource.
+// A "change" by SQL has PostgreSQL's command tag as the subresource, such as "CREATE ROLE".
 // Step.run is the user's write with the verb "run" and the kind "Client".
 type WriteRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -2964,13 +3017,17 @@ type Observations struct {
 	// At the last of the workload's deletions during which there was one.
 	BlockedWriteAtDeletion *BlockedWrite `protobuf:"bytes,9,opt,name=blocked_write_at_deletion,json=blockedWriteAtDeletion,proto3" json:"blocked_write_at_deletion,omitempty"`
 	BlockedStep            *BlockedStep  `protobuf:"bytes,10,opt,name=blocked_step,json=blockedStep,proto3" json:"blocked_step,omitempty"` // Absent if the workload is complete.
-	// The host names that did not resolve, and the ports of Pods and Services that refused a
-	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
-	Unreachable []string `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// Only for a run from the initial snapshot without a fault.
+	Unreachable []*Unreachable `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// The calls of the controller that its application has rejected, as sorted sentences.
+	FailedCalls []string `protobuf:"bytes,18,rep,name=failed_calls,json=failedCalls,proto3" json:"failed_calls,omitempty"`
+	// The calls for which Campaign.rest_api has no answer, each as "METHOD PATH: REASON". Sorted.
+	UnansweredCalls []string `protobuf:"bytes,19,rep,name=unanswered_calls,json=unansweredCalls,proto3" json:"unanswered_calls,omitempty"`
+	// Sentences on the parts of the application that are imitated or not compared.
+	ApplicationNotes []string `protobuf:"bytes,20,rep,name=application_notes,json=applicationNotes,proto3" json:"application_notes,omitempty"`
 	// Whether Campaign.app_stub has had a mutating call, but no file at any time in this run.
-	AppStubHasNoFiles  bool     `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
-	ApplicationRefused bool     `protobuf:"varint,13,opt,name=application_refused,json=applicationRefused,proto3" json:"application_refused,omitempty"` // Whether a Pod or a Service is among `unreachable`.
-	HotLoop            *HotLoop `protobuf:"bytes,14,opt,name=hot_loop,json=hotLoop,proto3" json:"hot_loop,omitempty"`                                   // Only after a TIMEOUT, if there is one.
+	AppStubHasNoFiles bool     `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
+	HotLoop           *HotLoop `protobuf:"bytes,14,opt,name=hot_loop,json=hotLoop,proto3" json:"hot_loop,omitempty"` // Only after a TIMEOUT, if there is one.
 	// The images that containers have named at any convergence point, sorted: those that `images`
 	// has, and the others.
 	RealImages      []string          `protobuf:"bytes,15,rep,name=real_images,json=realImages,proto3" json:"real_images,omitempty"`
@@ -3082,9 +3139,30 @@ func (x *Observations) GetBlockedStep() *BlockedStep {
 	return nil
 }
 
-func (x *Observations) GetUnreachable() []string {
+func (x *Observations) GetUnreachable() []*Unreachable {
 	if x != nil {
 		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *Observations) GetFailedCalls() []string {
+	if x != nil {
+		return x.FailedCalls
+	}
+	return nil
+}
+
+func (x *Observations) GetUnansweredCalls() []string {
+	if x != nil {
+		return x.UnansweredCalls
+	}
+	return nil
+}
+
+func (x *Observations) GetApplicationNotes() []string {
+	if x != nil {
+		return x.ApplicationNotes
 	}
 	return nil
 }
@@ -3092,13 +3170,6 @@ func (x *Observations) GetUnreachable() []string {
 func (x *Observations) GetAppStubHasNoFiles() bool {
 	if x != nil {
 		return x.AppStubHasNoFiles
-	}
-	return false
-}
-
-func (x *Observations) GetApplicationRefused() bool {
-	if x != nil {
-		return x.ApplicationRefused
 	}
 	return false
 }
@@ -3145,6 +3216,108 @@ func (x *Observations) GetImpact() *Impact {
 	return nil
 }
 
+// A host name that did not resolve, or a port that refused a connection.
+type Unreachable struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Host     string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`                                                  // A name or an IP address. Empty if `object` is set.
+	Object   string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`                                              // The Pod or Service that has the address: "Pod default/cache-0".
+	Port     uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`                                                 // For a Service, its target port. 0 if unknown.
+	Protocol Unreachable_Protocol   `protobuf:"varint,4,opt,name=protocol,proto3,enum=try_.protocol.Unreachable_Protocol" json:"protocol,omitempty"` // According to the client's first bytes.
+	// The places that name `host`, such as "the key HOST of Secret shop/db".
+	Sources       []string `protobuf:"bytes,5,rep,name=sources,proto3" json:"sources,omitempty"`
+	IsSecret      bool     `protobuf:"varint,6,opt,name=is_secret,json=isSecret,proto3" json:"is_secret,omitempty"`    // Whether a Secret is among them.
+	IsAddress     bool     `protobuf:"varint,7,opt,name=is_address,json=isAddress,proto3" json:"is_address,omitempty"` // Whether `host` is an IP address.
+	IsListed      bool     `protobuf:"varint,8,opt,name=is_listed,json=isListed,proto3" json:"is_listed,omitempty"`    // Whether Campaign.hosts has it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unreachable) Reset() {
+	*x = Unreachable{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unreachable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unreachable) ProtoMessage() {}
+
+func (x *Unreachable) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
+func (*Unreachable) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Unreachable) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Unreachable) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *Unreachable) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *Unreachable) GetProtocol() Unreachable_Protocol {
+	if x != nil {
+		return x.Protocol
+	}
+	return Unreachable_UNKNOWN
+}
+
+func (x *Unreachable) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *Unreachable) GetIsSecret() bool {
+	if x != nil {
+		return x.IsSecret
+	}
+	return false
+}
+
+func (x *Unreachable) GetIsAddress() bool {
+	if x != nil {
+		return x.IsAddress
+	}
+	return false
+}
+
+func (x *Unreachable) GetIsListed() bool {
+	if x != nil {
+		return x.IsListed
+	}
+	return false
+}
+
 // What a fault of the cluster has done in a run. See try/oracles/recovery.h.
 type Impact struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -3162,7 +3335,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3174,7 +3347,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3187,7 +3360,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -3237,7 +3410,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3422,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3262,7 +3435,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3291,7 +3464,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3476,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3489,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3363,7 +3536,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3548,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3561,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3473,7 +3646,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3658,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3671,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -3536,7 +3709,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3721,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +3734,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3617,7 +3790,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3802,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3815,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3764,7 +3937,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +3949,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3789,7 +3962,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Condition) GetType() string {
@@ -3839,7 +4012,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3851,7 +4024,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +4037,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3900,7 +4073,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3912,7 +4085,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3925,7 +4098,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3962,7 +4135,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4147,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4160,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4026,13 +4199,14 @@ type Streak struct {
 	TimesNs             []int64                `protobuf:"varint,2,rep,packed,name=times_ns,json=timesNs,proto3" json:"times_ns,omitempty"` // The distinct times since the start of the run, in order.
 	End                 Streak_End             `protobuf:"varint,3,opt,name=end,proto3,enum=try_.protocol.Streak_End" json:"end,omitempty"`
 	ControllerHasWorked bool                   `protobuf:"varint,4,opt,name=controller_has_worked,json=controllerHasWorked,proto3" json:"controller_has_worked,omitempty"` // Whether it had made any relevant change by the end.
+	QuietNs             int64                  `protobuf:"varint,5,opt,name=quiet_ns,json=quietNs,proto3" json:"quiet_ns,omitempty"`                                       // The time from the last occurrence to the end.
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4218,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4231,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4088,6 +4262,13 @@ func (x *Streak) GetControllerHasWorked() bool {
 	return false
 }
 
+func (x *Streak) GetQuietNs() int64 {
+	if x != nil {
+		return x.QuietNs
+	}
+	return 0
+}
+
 // A resource that was not served when the controller last asked for any version of it.
 type UnservedApi struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -4102,7 +4283,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4295,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4308,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -4164,7 +4345,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4176,7 +4357,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4189,7 +4370,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4238,7 +4419,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4431,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4444,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4340,7 +4521,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4352,7 +4533,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4365,7 +4546,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4432,7 +4613,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4444,7 +4625,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4457,7 +4638,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4636,7 +4817,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4648,7 +4829,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4661,7 +4842,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4720,7 +4901,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4913,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4926,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4882,7 +5063,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +5075,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +5088,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4981,7 +5162,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4993,7 +5174,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5006,7 +5187,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5064,7 +5245,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5076,7 +5257,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5089,7 +5270,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -5150,7 +5331,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5162,7 +5343,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5175,7 +5356,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -5279,17 +5460,19 @@ func (x *Snapshot) GetOrigin() *Origin {
 // The run that took a snapshot. To restore it, the sandbox repeats that run up to there, checks
 // that the snapshot is the same, and kills only the controller.
 type Origin struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Request       *RunRequest            `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
-	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                           // Counts the run's snapshots, from 1.
-	IsCautious    bool                   `protobuf:"varint,3,opt,name=is_cautious,json=isCautious,proto3" json:"is_cautious,omitempty"` // Whether no jump of the run overruns a lease.
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Request    *RunRequest            `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
+	Number     uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                           // Counts the run's snapshots, from 1.
+	IsCautious bool                   `protobuf:"varint,3,opt,name=is_cautious,json=isCautious,proto3" json:"is_cautious,omitempty"` // Whether no jump of the run overruns a lease.
+	// Whether only the dependency needs the repetition, and Snapshot.external shows its state.
+	IsDumped      bool `protobuf:"varint,4,opt,name=is_dumped,json=isDumped,proto3" json:"is_dumped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5301,7 +5484,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5314,7 +5497,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5338,6 +5521,13 @@ func (x *Origin) GetIsCautious() bool {
 	return false
 }
 
+func (x *Origin) GetIsDumped() bool {
+	if x != nil {
+		return x.IsDumped
+	}
+	return false
+}
+
 // A command that the controller executed in a Pod, or a mutating call to Campaign.app_stub.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5351,7 +5541,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5363,7 +5553,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5376,7 +5566,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5447,7 +5637,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5459,7 +5649,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5472,7 +5662,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5606,7 +5796,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5618,7 +5808,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5631,7 +5821,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5660,7 +5850,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5672,7 +5862,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5685,7 +5875,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5720,7 +5910,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5732,7 +5922,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5745,7 +5935,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6024,7 +6214,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xfb\a\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xe1\b\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -6037,17 +6227,34 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rblocked_write\x18\b \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12V\n" +
 	"\x19blocked_write_at_deletion\x18\t \x01(\v2\x1b.try_.protocol.BlockedWriteR\x16blockedWriteAtDeletion\x12=\n" +
 	"\fblocked_step\x18\n" +
-	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12 \n" +
-	"\vunreachable\x18\v \x03(\tR\vunreachable\x120\n" +
-	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x12/\n" +
-	"\x13application_refused\x18\r \x01(\bR\x12applicationRefused\x121\n" +
+	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12<\n" +
+	"\vunreachable\x18\v \x03(\v2\x1a.try_.protocol.UnreachableR\vunreachable\x12!\n" +
+	"\ffailed_calls\x18\x12 \x03(\tR\vfailedCalls\x12)\n" +
+	"\x10unanswered_calls\x18\x13 \x03(\tR\x0funansweredCalls\x12+\n" +
+	"\x11application_notes\x18\x14 \x03(\tR\x10applicationNotes\x120\n" +
+	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x121\n" +
 	"\bhot_loop\x18\x0e \x01(\v2\x16.try_.protocol.HotLoopR\ahotLoop\x12\x1f\n" +
 	"\vreal_images\x18\x0f \x03(\tR\n" +
 	"realImages\x12)\n" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
-	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xc2\x01\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xbb\x02\n" +
+	"\vUnreachable\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x12\x16\n" +
+	"\x06object\x18\x02 \x01(\tR\x06object\x12\x12\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\x12?\n" +
+	"\bprotocol\x18\x04 \x01(\x0e2#.try_.protocol.Unreachable.ProtocolR\bprotocol\x12\x18\n" +
+	"\asources\x18\x05 \x03(\tR\asources\x12\x1b\n" +
+	"\tis_secret\x18\x06 \x01(\bR\bisSecret\x12\x1d\n" +
+	"\n" +
+	"is_address\x18\a \x01(\bR\tisAddress\x12\x1b\n" +
+	"\tis_listed\x18\b \x01(\bR\bisListed\"8\n" +
+	"\bProtocol\x12\v\n" +
+	"\aUNKNOWN\x10\x00\x12\b\n" +
+	"\x04HTTP\x10\x01\x12\a\n" +
+	"\x03TLS\x10\x02\x12\f\n" +
+	"\bPOSTGRES\x10\x03\"\xc2\x01\n" +
 	"\x06Impact\x12\x16\n" +
 	"\x06writes\x18\x01 \x01(\rR\x06writes\x12\x19\n" +
 	"\bpod_uids\x18\x02 \x03(\tR\apodUids\x12(\n" +
@@ -6140,12 +6347,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05first\x18\x01 \x01(\v2\x18.try_.protocol.ErrorLineR\x05first\x12/\n" +
 	"\astreaks\x18\x02 \x03(\v2\x15.try_.protocol.StreakR\astreaks\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\rR\x06number\x12\x18\n" +
-	"\apattern\x18\x04 \x01(\rR\apattern\"\xca\x01\n" +
+	"\apattern\x18\x04 \x01(\rR\apattern\"\xe5\x01\n" +
 	"\x06Streak\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count\x12\x19\n" +
 	"\btimes_ns\x18\x02 \x03(\x03R\atimesNs\x12+\n" +
 	"\x03end\x18\x03 \x01(\x0e2\x19.try_.protocol.Streak.EndR\x03end\x122\n" +
-	"\x15controller_has_worked\x18\x04 \x01(\bR\x13controllerHasWorked\".\n" +
+	"\x15controller_has_worked\x18\x04 \x01(\bR\x13controllerHasWorked\x12\x19\n" +
+	"\bquiet_ns\x18\x05 \x01(\x03R\aquietNs\".\n" +
 	"\x03End\x12\r\n" +
 	"\tRUN_ENDED\x10\x00\x12\n" +
 	"\n" +
@@ -6295,12 +6503,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"v\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x01\n" +
 	"\x06Origin\x123\n" +
 	"\arequest\x18\x01 \x01(\v2\x19.try_.protocol.RunRequestR\arequest\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x1f\n" +
 	"\vis_cautious\x18\x03 \x01(\bR\n" +
-	"isCautious\"p\n" +
+	"isCautious\x12\x1b\n" +
+	"\tis_dumped\x18\x04 \x01(\bR\bisDumped\"p\n" +
 	"\n" +
 	"ExecRecord\x12\x10\n" +
 	"\x03pod\x18\x01 \x01(\tR\x03pod\x12\x18\n" +
@@ -6352,172 +6561,176 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 	return file_try_sandbox_sandbox_proto_rawDescData
 }
 
-var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
-	(Obstacle_Kind)(0),             // 2: try_.protocol.Obstacle.Kind
-	(ErrorLine_Topic)(0),           // 3: try_.protocol.ErrorLine.Topic
-	(Streak_End)(0),                // 4: try_.protocol.Streak.End
-	(Ended_Reason)(0),              // 5: try_.protocol.Ended.Reason
-	(Failure_Source)(0),            // 6: try_.protocol.Failure.Source
-	(Facts_Field_Type)(0),          // 7: try_.protocol.Facts.Field.Type
-	(*Request)(nil),                // 8: try_.protocol.Request
-	(*InterruptRequest)(nil),       // 9: try_.protocol.InterruptRequest
-	(*Response)(nil),               // 10: try_.protocol.Response
-	(*Heartbeat)(nil),              // 11: try_.protocol.Heartbeat
-	(*FetchedImage)(nil),           // 12: try_.protocol.FetchedImage
-	(*OpenRequest)(nil),            // 13: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 14: try_.protocol.RunRequest
-	(*Recorded)(nil),               // 15: try_.protocol.Recorded
-	(*PauseRequest)(nil),           // 16: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 17: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 18: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 19: try_.protocol.Fault
-	(*Trigger)(nil),                // 20: try_.protocol.Trigger
-	(*RunningPod)(nil),             // 21: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 22: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 23: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 24: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 25: try_.protocol.Frame
-	(*PodGroup)(nil),               // 26: try_.protocol.PodGroup
-	(*Converged)(nil),              // 27: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 28: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 29: try_.protocol.Question
-	(*Answer)(nil),                 // 30: try_.protocol.Answer
-	(*Observations)(nil),           // 31: try_.protocol.Observations
-	(*Impact)(nil),                 // 32: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 33: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 34: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 35: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 36: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 37: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 38: try_.protocol.ObjectView
-	(*Condition)(nil),              // 39: try_.protocol.Condition
-	(*Obstacle)(nil),               // 40: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 41: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 42: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 43: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 44: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 45: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 46: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 47: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 48: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 49: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 50: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 51: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 52: try_.protocol.Controlled
-	(*Failure)(nil),                // 53: try_.protocol.Failure
-	(*Snapshot)(nil),               // 54: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 55: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 56: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 57: try_.protocol.Facts
-	nil,                            // 58: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 59: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 60: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 61: try_.protocol.ControlRequest.Cluster
-	nil,                            // 62: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 63: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 64: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 65: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 66: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 67: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 68: try_.config.Campaign
-	(*Step)(nil),                   // 69: try_.config.Step
+	(Unreachable_Protocol)(0),      // 2: try_.protocol.Unreachable.Protocol
+	(Obstacle_Kind)(0),             // 3: try_.protocol.Obstacle.Kind
+	(ErrorLine_Topic)(0),           // 4: try_.protocol.ErrorLine.Topic
+	(Streak_End)(0),                // 5: try_.protocol.Streak.End
+	(Ended_Reason)(0),              // 6: try_.protocol.Ended.Reason
+	(Failure_Source)(0),            // 7: try_.protocol.Failure.Source
+	(Facts_Field_Type)(0),          // 8: try_.protocol.Facts.Field.Type
+	(*Request)(nil),                // 9: try_.protocol.Request
+	(*InterruptRequest)(nil),       // 10: try_.protocol.InterruptRequest
+	(*Response)(nil),               // 11: try_.protocol.Response
+	(*Heartbeat)(nil),              // 12: try_.protocol.Heartbeat
+	(*FetchedImage)(nil),           // 13: try_.protocol.FetchedImage
+	(*OpenRequest)(nil),            // 14: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 15: try_.protocol.RunRequest
+	(*Recorded)(nil),               // 16: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 17: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 18: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 19: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 20: try_.protocol.Fault
+	(*Trigger)(nil),                // 21: try_.protocol.Trigger
+	(*RunningPod)(nil),             // 22: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 23: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 24: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 25: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 26: try_.protocol.Frame
+	(*PodGroup)(nil),               // 27: try_.protocol.PodGroup
+	(*Converged)(nil),              // 28: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 29: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 30: try_.protocol.Question
+	(*Answer)(nil),                 // 31: try_.protocol.Answer
+	(*Observations)(nil),           // 32: try_.protocol.Observations
+	(*Unreachable)(nil),            // 33: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 34: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 35: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 36: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 37: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 38: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 39: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 40: try_.protocol.ObjectView
+	(*Condition)(nil),              // 41: try_.protocol.Condition
+	(*Obstacle)(nil),               // 42: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 43: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 44: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 45: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 46: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 47: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 48: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 49: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 50: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 51: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 52: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 53: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 54: try_.protocol.Controlled
+	(*Failure)(nil),                // 55: try_.protocol.Failure
+	(*Snapshot)(nil),               // 56: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 57: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 58: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 59: try_.protocol.Facts
+	nil,                            // 60: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 61: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 62: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 63: try_.protocol.ControlRequest.Cluster
+	nil,                            // 64: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 65: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 66: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 67: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 68: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 69: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 70: try_.config.Campaign
+	(*Step)(nil),                   // 71: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	50, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	30, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	22, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	24, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	27, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	29, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	48, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	53, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	52, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
-	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	68, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	58, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	59, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	69, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	15, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	52, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	17, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	10, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
+	31, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	23, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	25, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	28, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	30, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	50, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	55, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	54, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	18, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
+	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
+	70, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	60, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
+	61, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	20, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	71, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
-	20, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	19, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
+	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
+	20, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
 	0,  // 26: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	18, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	23, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	19, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	24, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 29: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	49, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	26, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	21, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	25, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	49, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	28, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	26, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	21, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	35, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	35, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	42, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	41, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	44, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	45, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	46, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	46, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	47, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	34, // 47: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	33, // 48: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	32, // 49: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	35, // 50: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	24, // 51: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	38, // 52: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	49, // 53: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	46, // 54: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	37, // 55: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	49, // 56: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	26, // 57: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	36, // 58: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	39, // 59: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	40, // 60: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 61: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 62: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	41, // 63: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	43, // 64: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 65: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	43, // 66: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 67: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	31, // 68: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	60, // 69: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	51, // 70: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	51, // 71: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	61, // 72: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	51, // 73: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	51, // 74: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	62, // 75: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	63, // 76: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 77: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	64, // 78: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	65, // 79: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	56, // 80: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	66, // 81: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	55, // 82: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 83: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	67, // 84: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 85: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	51, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	27, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	22, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	26, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	51, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	29, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	27, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	22, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	37, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	37, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	44, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	43, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	46, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	47, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	48, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	48, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	49, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	33, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	36, // 48: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	35, // 49: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	34, // 50: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	2,  // 51: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	37, // 52: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	25, // 53: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	40, // 54: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	51, // 55: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	48, // 56: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	39, // 57: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	51, // 58: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	27, // 59: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	38, // 60: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	41, // 61: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	42, // 62: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	3,  // 63: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	4,  // 64: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	43, // 65: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	45, // 66: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	5,  // 67: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	45, // 68: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	6,  // 69: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	32, // 70: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	62, // 71: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	53, // 72: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	53, // 73: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	63, // 74: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	53, // 75: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	53, // 76: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	64, // 77: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	65, // 78: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	7,  // 79: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	66, // 80: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	67, // 81: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	58, // 82: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	68, // 83: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	57, // 84: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	15, // 85: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	69, // 86: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	8,  // 87: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	88, // [88:88] is the sub-list for method output_type
+	88, // [88:88] is the sub-list for method input_type
+	88, // [88:88] is the sub-list for extension type_name
+	88, // [88:88] is the sub-list for extension extendee
+	0,  // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6551,7 +6764,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[42].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[43].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6565,8 +6778,8 @@ func file_try_sandbox_sandbox_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   60,
+			NumEnums:      9,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -40,7 +40,7 @@ func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func
 	}()
 	record := &protocol.WriteRecord{
 		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: CallGroup, Kind: to.Kind,
-		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(x.URL.Path),
+		Namespace: to.Namespace, Name: to.Name, Subresource: PathPattern(x.URL.Path),
 	}
 	a := &Write{WriteRecord: record, exchange: x, Resource: to.Kind, wouldChange: func() bool { return true }}
 	if failure := s.admit(a); failure != nil {
@@ -63,8 +63,8 @@ var (
 	digit      = regexp.MustCompile(`\d`)
 )
 
-// pathPattern replaces the identifiers in a path with "*", because they may differ between runs.
-func pathPattern(path string) string {
+// PathPattern replaces the identifiers in a path with "*", because they may differ between runs.
+func PathPattern(path string) string {
 	segments := strings.Split(path, "/")
 	for i, segment := range segments {
 		switch {

@@ -8,7 +8,7 @@ func TestPathPatternsOmitIdentifiers(t *testing.T) {
 		"/users/42/nodes/db-0":                              "/users/*/nodes/db-*",
 		"/folders/0b1e6c2a-face-4c1d-9f0e-5a7b3c9d1e2f/acl": "/folders/*/acl",
 	} {
-		if got := pathPattern(path); got != want {
+		if got := PathPattern(path); got != want {
 			t.Errorf("%s: got %s, want %s", path, got, want)
 		}
 	}

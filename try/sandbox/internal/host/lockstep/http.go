@@ -34,11 +34,9 @@ type Exchange struct {
 // The execution of a request and the delivery of its response are separate steps. handle returns nil
 // if it has used the connection itself, or to close it. HTTP/2 would hide that order in its frames.
 func ServeHTTP(c *Conn, config func() *tls.Config, handle func(*Exchange) *Response) {
-	const handshakeRecord = 0x16
 	var stream net.Conn = c
 	c.world.Wait(Immediate, c.Readable)
-	startsTLS := bytes.HasPrefix(c.in, []byte{handshakeRecord})
-	if config != nil && startsTLS {
+	if config != nil && StartsTLS(c.in) {
 		stream = tls.Server(c, config())
 		defer stream.Close()
 	}
@@ -67,6 +65,12 @@ func ServeHTTP(c *Conn, config func() *tls.Config, handle func(*Exchange) *Respo
 			return
 		}
 	}
+}
+
+// StartsTLS reports whether the first bytes of a client begin a TLS handshake.
+func StartsTLS(start []byte) bool {
+	const handshakeRecord = 0x16
+	return bytes.HasPrefix(start, []byte{handshakeRecord})
 }
 
 // Send writes a response in one piece.

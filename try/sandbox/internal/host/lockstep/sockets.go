@@ -163,6 +163,9 @@ func (w *World) DialFrom(network *isolate.Network, from, to netip.AddrPort) (*Co
 	unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, &unix.Timeval{Sec: 1}) // a full backlog stays full
 	_, err = uninterrupted(func() (int, error) { return 0, unix.Connect(fd, sockaddrOf(to)) })
 	if err != nil && err != unix.EISCONN { // an interrupted attempt may have succeeded
+		if !slices.Contains(w.FailedDials, to) {
+			w.FailedDials = append(w.FailedDials, to)
+		}
 		unix.Close(fd)
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(to), Err: err}
 	}
@@ -178,6 +181,13 @@ func (c *Conn) IsFromStub() bool { return c.Owner != nil && c.Owner.Role != Cont
 
 // Buffered returns the input that Read has not returned yet.
 func (c *Conn) Buffered() []byte { return c.in }
+
+// Take removes and returns that input.
+func (c *Conn) Take() []byte {
+	taken := c.in
+	c.in = nil
+	return taken
+}
 
 // Ended reports whether the peer or the sandbox has closed the connection.
 func (c *Conn) Ended() bool { return c.isEnded }
@@ -237,7 +247,7 @@ func (c *Conn) CloseWrite() {
 
 // Close ends the input at once, and the output after the bytes written so far.
 func (c *Conn) Close() error {
-	if c.isReleased() {
+	if c.IsReleased() {
 		return nil
 	}
 	c.in = nil
@@ -256,9 +266,10 @@ func (c *Conn) release() {
 	c.world.conns = slices.DeleteFunc(c.world.conns, func(other *Conn) bool { return other == c })
 }
 
-func (c *Conn) isReleased() bool { return c.fd < 0 }
+// IsReleased reports whether the sandbox has closed the connection, and sent all its output.
+func (c *Conn) IsReleased() bool { return c.fd < 0 }
 
-func (c *Conn) isWritable() bool { return !c.isReleased() && c.afterOutput == nil }
+func (c *Conn) isWritable() bool { return !c.IsReleased() && c.afterOutput == nil }
 
 // These complete net.Conn.
 
@@ -403,6 +414,9 @@ func (w *World) Relay(client, server *Conn, atBoundary func()) {
 		}
 		if hasRequest() {
 			endResponse()
+			if w.Err() != nil { // a World that is halted at this crash point must not see the request
+				return
+			}
 			server.Write(client.in)
 			client.in = nil
 			if client.isEnded {
@@ -411,7 +425,7 @@ func (w *World) Relay(client, server *Conn, atBoundary func()) {
 			}
 		}
 		isServerDone := server.isEnded && len(server.in) == 0
-		if isServerDone || client.isReleased() {
+		if isServerDone || client.IsReleased() {
 			endResponse()
 			return
 		}

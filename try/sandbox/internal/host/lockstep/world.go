@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -28,6 +29,8 @@ type World struct {
 	WasPreempted, HasSpun bool
 	// StubTurns counts the turns of all programs but the Controllers, as Process.Turns does.
 	StubTurns int
+	// FailedDials has the addresses to which the sandbox itself could not connect in this run.
+	FailedDials []netip.AddrPort
 	// AfterTurn, if not nil, follows each turn in which a program has run. It may only create tasks.
 	AfterTurn func(*Process)
 	// AfterPodTurn, if not nil, receives the real time at which each turn of a Pod began.
@@ -117,6 +120,7 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	w.Close()
 	w.focus = everything
 	w.WasPreempted, w.HasSpun = false, false
+	w.FailedDials = nil
 	w.serverInput, w.podStarted = uptime, uptime
 	w.setOrder(order)
 	var m machine

@@ -27,6 +27,8 @@ type Handler interface {
 	Call(x *lockstep.Exchange, stub Stub) *lockstep.Response
 	// Relay copies the bytes of another protocol in both directions, until the server is done.
 	Relay(client, server *lockstep.Conn)
+	// Responded receives the HTTP status of each response of the stub.
+	Responded(x *lockstep.Exchange, code int)
 	// Failed receives the reason why the stub did not respond.
 	Failed(error)
 }
@@ -38,8 +40,8 @@ type Stub struct {
 	router *Router
 }
 
-// serve returns when the connection is over.
-func (r *Router) serve(client *lockstep.Conn, key listenerKey) {
+// serveStub passes a connection to the Handler.
+func (r *Router) serveStub(client *lockstep.Conn, key listenerKey) {
 	// A client that stays silent may expect the stub to speak first. Connecting it at once would let a
 	// spare connection of an HTTP client block a simple stub.
 	if len(client.Buffered()) == 0 && !r.isHTTP[key.port] {
@@ -95,6 +97,7 @@ func (s Stub) Await(x *lockstep.Exchange) *lockstep.Response {
 	if err != nil {
 		return s.fail(x, err)
 	}
+	s.router.Handler.Responded(x, response.Code)
 	return response
 }
 
@@ -116,6 +119,7 @@ func (s Stub) Stream(x *lockstep.Exchange) *lockstep.Response {
 	if err != nil {
 		return s.fail(x, err)
 	}
+	s.router.Handler.Responded(x, response.StatusCode)
 	if response.StatusCode != http.StatusSwitchingProtocols {
 		response.Close = true
 		response.Write(x.Stream)

@@ -76,11 +76,18 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 // resolve opens the API's port only for a client that asks for its name, because a controller cannot
 // listen at that port of all addresses afterwards.
 func (r *Router) resolve(network *isolate.Network, name string) []netip.Addr {
+	host := strings.TrimSuffix(name, ".")
+	if i := slices.Index(r.Hosts, host); i >= 0 && host != localhost {
+		return []netip.Addr{addressIn(hostBlock, i)}
+	}
+	if address, isProbed := r.probe.addressOf(host); isProbed {
+		return []netip.Addr{address}
+	}
 	switch {
 	case r.isNode(network) && name == apiName:
 		return []netip.Addr{podnet.API.Addr()}
 	case r.isNode(network):
-	case slices.Contains(r.Hostnames, strings.TrimSuffix(name, ".")):
+	case slices.Contains(r.Hostnames, host):
 		return []netip.Addr{lockstep.Loopback(0).Addr()}
 	case name == apiName:
 		r.world.Go(nil, func() {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/host/process"
 	"stopgap.dev/sandbox/internal/node/podnet"
@@ -84,15 +85,23 @@ func (r *Router) forwardToPods(address netip.AddrPort) error {
 // from using the Service's port. If it does use that one, it gets the Service's connections there.
 func (r *Router) forwardToController(address netip.AddrPort, port uint16) {
 	isTarget := func(one netip.AddrPort) bool { return one.Port() == port && one.Addr().IsUnspecified() }
-	if !slices.ContainsFunc(process.ListeningAddresses(), isTarget) {
+	if !slices.ContainsFunc(listeningIn(r.OwnNetwork), isTarget) {
 		return
 	}
 	l, err := r.world.Listen(nil, address, func(client *lockstep.Conn) {
-		if server, err := r.world.Dial(nil, netip.Addr{}, lockstep.Loopback(port)); err == nil {
+		if server, err := r.world.Dial(r.OwnNetwork, netip.Addr{}, lockstep.Loopback(port)); err == nil {
 			r.world.Relay(client, server, nil)
 		}
 	})
 	if err == nil {
 		r.forwards[address] = l
 	}
+}
+
+func listeningIn(network *isolate.Network) (addresses []netip.AddrPort) {
+	network.Do(func() error {
+		addresses = process.ListeningAddresses()
+		return nil
+	})
+	return addresses
 }

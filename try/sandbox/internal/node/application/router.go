@@ -16,17 +16,20 @@ import (
 
 // Router accepts connections at the addresses that have a route.
 type Router struct {
-	Handler   Handler              // is needed only if there are ports
+	Servers
 	API       func(*lockstep.Conn) // serves the Service default/kubernetes
 	Hostnames []string             // resolve to loopback
 	// Own is the Pod of the controller's first replica, which is not among the objects. It may be nil.
-	Own *unstructured.Unstructured
+	Own        *unstructured.Unstructured
+	OwnNetwork *isolate.Network // of that replica
 
 	world    *lockstep.World
 	api      map[*isolate.Network]*lockstep.Listener
-	isHTTP   map[uint16]bool // the stub's ports that have received an HTTP request in this run
-	resolved map[string]bool // the names that were looked up in this run, and whether one has had an address
-	watchers []int           // of refusals, for each network
+	isHTTP   map[uint16]bool  // the stub's ports that have received an HTTP request in this run
+	resolved map[string]bool  // the names that were looked up in this run, and whether one has had an address
+	watchers []int            // of refusals, for each network
+	refusals []netip.AddrPort // that they have seen in this run
+	probe    *Probe           // nil unless this run has one
 
 	networks  []*isolate.Network
 	objects   []*unstructured.Unstructured // the source of table
@@ -82,6 +85,8 @@ func (r *Router) Reset() {
 	clear(r.isHTTP)
 	clear(r.resolved)
 	r.refused()
+	r.refusals = nil
+	r.endProbe()
 	r.Update(nil, nil)
 	if r.node != nil {
 		r.node.Reset()
@@ -102,6 +107,7 @@ func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) er
 	r.objects = relevant
 	r.ports = ports
 	r.table = newTable(relevant, backends{stubPorts: ports, node: r.node, own: r.Own})
+	r.table.addHosts(r.Servers, ports)
 	return errors.Join(r.listen(), r.Forward())
 }
 
@@ -117,7 +123,7 @@ func (r *Router) listen() (err error) {
 	for _, network := range r.networks {
 		for _, address := range slices.SortedFunc(maps.Keys(r.table.routes), netip.AddrPort.Compare) {
 			key := listenerKey{network, address, r.table.routes[address]}
-			if r.listeners[key] != nil {
+			if r.listeners[key] != nil || network == nil && r.occupiesAllAddresses(address.Port()) {
 				continue
 			}
 			l, err := r.world.Listen(network, address, func(client *lockstep.Conn) { r.serve(client, key) })

@@ -7,6 +7,7 @@ package application
 
 import (
 	"net/netip"
+	"path"
 	"slices"
 	"strings"
 
@@ -22,14 +23,14 @@ import (
 
 const domain = "cluster.local."
 
-// Target is the Service or Pod that a client has addressed.
+// Target is the Service, Pod or Host that a client has addressed.
 type Target struct {
 	Kind, Namespace, Name string
 	uid                   types.UID
 }
 
-// String returns "KIND NAMESPACE/NAME".
-func (t Target) String() string { return t.Kind + " " + t.Namespace + "/" + t.Name }
+// String returns "KIND NAMESPACE/NAME", or "Host NAME".
+func (t Target) String() string { return t.Kind + " " + path.Join(t.Namespace, t.Name) }
 
 // route is an address that accepts connections.
 type route struct {
@@ -39,11 +40,12 @@ type route struct {
 
 // table is the cluster's network at one moment.
 type table struct {
-	routes   map[netip.AddrPort]route
-	forwards map[netip.AddrPort]forward
-	owners   map[netip.Addr]Target
-	names    map[string][]netip.Addr // by fully qualified name
-	pointers map[netip.Addr]string   // the reverse
+	routes      map[netip.AddrPort]route
+	forwards    map[netip.AddrPort]forward
+	owners      map[netip.Addr]Target
+	targetPorts map[netip.AddrPort]uint16 // of the Services
+	names       map[string][]netip.Addr   // by fully qualified name
+	pointers    map[netip.Addr]string     // the reverse
 }
 
 // backends are the programs that serve Pods.
@@ -64,7 +66,7 @@ func (b backends) isStubbed(pod *corev1.Pod) bool {
 func newTable(objects []*unstructured.Unstructured, b backends) table {
 	t := table{
 		routes: map[netip.AddrPort]route{}, forwards: map[netip.AddrPort]forward{}, owners: map[netip.Addr]Target{},
-		names: map[string][]netip.Addr{}, pointers: map[netip.Addr]string{},
+		names: map[string][]netip.Addr{}, pointers: map[netip.Addr]string{}, targetPorts: map[netip.AddrPort]uint16{},
 	}
 	if b.own != nil && len(objects) > 0 {
 		objects = append(slices.Clip(objects), b.own)
@@ -129,7 +131,8 @@ func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, b ba
 	programs := slices.DeleteFunc(slices.Clone(endpoints), b.isStubbed)
 	for _, port := range service.Spec.Ports {
 		at := netip.AddrPortFrom(address, uint16(port.Port))
-		switch to := targetPort(port, endpoints); {
+		t.targetPorts[at] = targetPort(port, endpoints)
+		switch to := t.targetPorts[at]; {
 		case port.Protocol != corev1.ProtocolTCP:
 		case len(programs) > 0:
 			t.forwards[at] = forwardTo(programs, port, b)

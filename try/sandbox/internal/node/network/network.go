@@ -10,8 +10,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/host/process"
@@ -33,9 +31,9 @@ type Network struct {
 	serveAPI func(*lockstep.Conn)
 	isolated bool
 
-	second     *isolate.Network     // created on demand
-	relays     []*lockstep.Listener // of the servers' ports, in the second namespace
-	onBoundary func()               // nil unless the first replica runs there
+	second      *isolate.Network                    // created on demand
+	relays      []*lockstep.Listener                // of the servers' ports, in the second namespace
+	interceptor func(client, server *lockstep.Conn) // nil unless the first replica runs there
 }
 
 // Open serves the API on loopback. Unless the sandbox is isolated, it uses any free port of the host.
@@ -85,18 +83,22 @@ func (n *Network) OpenNode() error {
 	return n.Router.AddNode(node)
 }
 
-// Intercept moves the first replica into the second namespace. onBoundary is then called between each
-// response of a server and the next request, which is a crash point. nil undoes that.
-func (n *Network) Intercept(onBoundary func()) { n.onBoundary = onBoundary }
+// Intercept moves the first replica into the second namespace. relay then serves its connections to the
+// servers on loopback. nil undoes that.
+func (n *Network) Intercept(relay func(client, server *lockstep.Conn)) { n.interceptor = relay }
 
 // Prepare creates the namespaces for a run with a number of replicas. Unless the sandbox is isolated, they
 // all share the host's.
 func (n *Network) Prepare(replicas int) error {
-	needsSecond := replicas > 1 || n.onBoundary != nil
+	needsSecond := replicas > 1 || n.interceptor != nil
 	if !n.isolated || !needsSecond {
 		return nil
 	}
-	return n.openSecond()
+	err := n.openSecond()
+	if n.Router != nil {
+		n.Router.OwnNetwork = n.Of(0)
+	}
+	return err
 }
 
 func (n *Network) openSecond() (err error) {
@@ -120,7 +122,7 @@ func (n *Network) openSecond() (err error) {
 
 // Of returns the namespace of a replica, counted from 0. nil is the sandbox's own.
 func (n *Network) Of(replica int) *isolate.Network {
-	isFirst, intercepts := replica == 0, n.onBoundary != nil
+	isFirst, intercepts := replica == 0, n.interceptor != nil
 	if isFirst == intercepts {
 		return n.second
 	}
@@ -145,11 +147,12 @@ func (n *Network) NameHosts(names []string) error {
 
 // ForgetCampaign undoes Intercept and NameHosts.
 func (n *Network) ForgetCampaign() error {
-	n.onBoundary = nil
+	n.interceptor = nil
 	if n.Router == nil {
 		return nil
 	}
-	n.Router.Handler, n.Router.Hostnames, n.Router.Own = nil, nil, nil
+	n.Router.Servers = application.Servers{}
+	n.Router.Hostnames, n.Router.Own, n.Router.OwnNetwork = nil, nil, nil
 	for replica := range 2 {
 		if err := n.Of(replica).SetHostname(isolate.Hostname); err != nil {
 			return fmt.Errorf("resetting the host name: %w", err)
@@ -165,6 +168,9 @@ func (n *Network) Connect(replica int, ports []uint16) error {
 	}
 	for _, port := range ports {
 		address := lockstep.Loopback(port)
+		if hasRoute := n.Router != nil && n.Router.DependencyAt(port) != address; hasRoute {
+			continue
+		}
 		listener, err := n.world.Listen(n.second, address, func(client *lockstep.Conn) { n.relay(client, address) })
 		if err != nil {
 			return fmt.Errorf("relaying a port into the network namespace: %w", err)
@@ -179,7 +185,11 @@ func (n *Network) relay(client *lockstep.Conn, to netip.AddrPort) {
 	if err != nil {
 		return // the client sees its connection close
 	}
-	n.world.Relay(client, server, n.onBoundary)
+	if n.interceptor != nil {
+		n.interceptor(client, server)
+	} else {
+		n.world.Relay(client, server, nil)
+	}
 }
 
 // IsListening reports whether any process listens at a TCP port in the namespace of a replica.
@@ -190,15 +200,6 @@ func (n *Network) IsListening(replica int, port int64) (isListening bool) {
 		return nil
 	})
 	return isListening
-}
-
-// Unreachable returns the names and ports that programs have failed to reach since Reset, and whether
-// one belongs to a Pod or a Service.
-func (n *Network) Unreachable(objects []*unstructured.Unstructured) (all []string, hasObject bool) {
-	if n.Router == nil {
-		return nil, false
-	}
-	return n.Router.Unreachable(objects)
 }
 
 // CloseRelays undoes Connect.

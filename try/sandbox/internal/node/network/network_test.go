@@ -13,7 +13,7 @@ func TestInterceptingSwapsTheNamespacesOfTheReplicas(t *testing.T) {
 	if n.Of(0) != nil || n.Of(1) != n.second {
 		t.Error("the first replica must share the stubs' namespace")
 	}
-	n.Intercept(func() {})
+	n.Intercept(func(_, _ *lockstep.Conn) {})
 	if n.Of(0) != n.second || n.Of(1) != nil {
 		t.Error("the first replica must reach the stubs through relays")
 	}

@@ -11,7 +11,6 @@ import (
 type appStub struct {
 	server
 	stubs *Stubs
-	ports []uint16
 }
 
 // start starts the stub, and waits until it is idle and listens. Time may pass.
@@ -19,13 +18,11 @@ func (a *appStub) start() error {
 	if err := a.server.start(a.checkListening); err != nil {
 		return err
 	}
-	a.ports = nil
 	for _, address := range a.addresses {
 		if address != lockstep.Loopback(address.Port()) {
 			return protocol.InputErrorf("app-stub listens on %s; it must listen on 127.0.0.1:%d, because Stopgap serves the other addresses",
 				address, address.Port())
 		}
-		a.ports = append(a.ports, address.Port())
 	}
 	return a.stubs.UpdateRoutes()
 }
@@ -37,17 +34,8 @@ func (a *appStub) checkListening() error {
 	return nil
 }
 
-// runOf returns the run whose controller has made a connection, or nil. The calls of stubs are only
-// forwarded.
-func (a *appStub) runOf(client *lockstep.Conn) *Run {
-	if client.IsFromStub() {
-		return nil
-	}
-	return a.stubs.run
-}
-
 func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Response {
-	r := a.runOf(x.Conn)
+	r := a.stubs.runOf(x.Conn)
 	if r == nil {
 		return stub.Stream(x)
 	}
@@ -60,10 +48,16 @@ func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Re
 
 func (a *appStub) Relay(client, server *lockstep.Conn) {
 	a.world.Relay(client, server, func() {
-		if r := a.runOf(client); r != nil && a.stubs.haveFilesChanged() {
+		if r := a.stubs.runOf(client); r != nil && a.stubs.haveFilesChanged() {
 			r.RecordExternal()
 		}
 	})
+}
+
+func (a *appStub) Responded(x *lockstep.Exchange, code int) {
+	if r := a.stubs.runOf(x.Conn); r != nil {
+		r.calls.noteStatus(x, code)
+	}
 }
 
 func (a *appStub) Failed(err error) {

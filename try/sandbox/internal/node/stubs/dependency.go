@@ -1,11 +1,13 @@
 package stubs
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/host/process"
+	"stopgap.dev/sandbox/internal/node/postgres"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -16,19 +18,44 @@ type dependency struct {
 	store          Store
 	dumpCommand    string
 	restoreCommand string
+	journalPath    string
+
+	// Since the last start.
+	journal          *journalWatch // nil if it has none
+	traffic          postgres.Traffic
+	initialPasswords int // the value of traffic.Unknown before any request
 }
 
-func dumpFailure(err error) error { return protocol.InputErrorf("dependency-dump failed: %v", err) }
+// keepsRunning reports whether the dependency outlasts the controller's crashes. Its state is then restored by
+// repeating the history.
+func (d *dependency) keepsRunning() bool { return d.command != "" && d.restoreCommand == "" }
+
+// dumpFailure prefers the exit of the server, which is the cause.
+func (d *dependency) dumpFailure(err error) error {
+	if d.setting == postgresTitle {
+		err = protocol.InputErrorf("cannot read the state of %s: %v; its output: %s", d.setting, err, d.lastOutput())
+	} else {
+		err = protocol.InputErrorf("dependency-dump failed: %v", err)
+	}
+	return cmp.Or(d.checkAlive(), err)
+}
 
 // start launches the dependency, and waits until it is idle and can be dumped. It returns the digest of
 // the dump.
 func (d *dependency) start() (digest string, err error) {
+	d.journal.close()
+	d.journal, d.traffic = nil, postgres.Traffic{}
 	err = d.server.start(func() (err error) {
 		if digest, err = d.save(); err != nil {
-			return dumpFailure(err)
+			return d.dumpFailure(err)
 		}
 		return nil
 	})
+	if err != nil {
+		return "", err
+	}
+	d.initialPasswords = d.traffic.Unknown
+	d.journal, err = watchJournal(d.journalPath)
 	return digest, err
 }
 
@@ -47,9 +74,13 @@ func (d *dependency) save() (string, error) {
 	if d.dumpCommand == "" {
 		return "", nil
 	}
+	d.journal.forget()
 	dump, err := d.mustRun(d.dumpCommand, nil)
 	if err != nil {
 		return "", err
+	}
+	if d.restoreCommand == "" {
+		dump = d.traffic.WithoutSalts(dump)
 	}
 	return d.store.SaveBlob(dump)
 }
@@ -61,6 +92,9 @@ func (d *dependency) load(digest string) (err error) {
 		if current, err = d.start(); err != nil {
 			return err
 		}
+	}
+	if d.journal != nil && current != digest {
+		d.journal.wasWritten = true
 	}
 	canRestore := d.restoreCommand != "" && digest != ""
 	if !canRestore || current == digest {

@@ -55,6 +55,10 @@ type Run struct {
 
 	needsAllDumps bool
 	hasAppFiles   bool // at any time in the run
+	hasChanged    bool // the external state, likewise
+
+	calls  calls
+	futile map[string]int // counts the transactions since the last change; see futileMax
 }
 
 // unknownTurns differs from any value of lockstep.Process.Turns.
@@ -62,7 +66,8 @@ const unknownTurns = -1
 
 // NewRun returns the state of a run that begins after Load. Call Attach before any other method.
 func (s *Stubs) NewRun(c RunConfig) *Run {
-	r := &Run{stubs: s, config: c}
+	r := &Run{stubs: s, config: c, futile: map[string]int{}}
+	r.calls = calls{failed: map[string]bool{}, unanswered: map[call]string{}, emptyLists: map[call]string{}}
 	r.noteDump()
 	return r
 }
@@ -149,9 +154,12 @@ func (r *Run) RecordExternal() {
 }
 
 // RecordChange records a write if the external state has changed, or a stub has written an object.
-func (r *Run) RecordChange() {
+func (r *Run) RecordChange() { r.recordChangeBy("") }
+
+// recordChangeBy takes the SQL command that has just ended, or "".
+func (r *Run) recordChangeBy(command string) {
 	if r.Observe() || r.hasWrittenObject() {
-		r.config.Record(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Code: http.StatusOK})
+		r.config.Record(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: command, Code: http.StatusOK})
 	}
 }
 
@@ -165,7 +173,7 @@ func (r *Run) Poll(isRequired bool) bool {
 	if isRequired {
 		r.dumpedTurns = unknownTurns
 	}
-	hasHadOnlyTimers := d.process != nil && d.process.Inputs <= r.dumpedInputs
+	hasHadOnlyTimers := d.process != nil && d.journal == nil && d.process.Inputs <= r.dumpedInputs
 	if isRequired || !hasHadOnlyTimers || !r.config.MaySkipDumps {
 		r.RecordChange()
 	}
@@ -175,8 +183,8 @@ func (r *Run) Poll(isRequired bool) bool {
 // Supervise attends to the stubs in an idle system, and reports whether it has acted.
 func (r *Run) Supervise() bool {
 	s := r.stubs
-	hasApp := s.app != nil
-	if hasApp && !r.check(s.app.checkAlive()) {
+	hasApp := s.app != nil || s.rest != nil
+	if !r.check(s.CheckAlive()) {
 		return true
 	}
 	hasChanged := r.hasWrittenObject() || ((hasApp || s.hasPodStub) && s.haveFilesChanged())
@@ -204,6 +212,8 @@ func (r *Run) Observe() bool {
 	if !r.check(r.save()) || state.External == before {
 		return false
 	}
+	r.hasChanged = true
+	clear(r.futile)
 	r.session.Note("a change of the external state", []byte(state.External))
 	text, err := External(r.stubs.store, state)
 	r.check(err)
@@ -215,9 +225,9 @@ func (r *Run) Observe() bool {
 func (r *Run) save() error {
 	s := r.stubs
 	lastDump := s.dump
-	hasRested := s.dependency.process != nil && s.dependency.process.Turns == r.dumpedTurns
+	hasRested, isCertain := r.hasRested()
 	save := s.Save
-	if hasRested && r.config.MaySkipDumps {
+	if hasRested && (isCertain || r.config.MaySkipDumps) {
 		save = s.saveFiles
 	}
 	if err := save(r.config.State); err != nil {
@@ -233,13 +243,26 @@ func (r *Run) save() error {
 	return nil
 }
 
+// hasRested reports whether the dependency shows no sign of a change since the last dump. Unless that is certain,
+// a run without shortcuts checks it.
+func (r *Run) hasRested() (hasRested, isCertain bool) {
+	d := r.stubs.dependency
+	switch {
+	case d.process == nil || r.dumpedTurns == unknownTurns:
+		return false, false
+	case d.journal == nil:
+		return d.process.Turns == r.dumpedTurns, false
+	}
+	return !d.journal.hasWrites(), d.process.Inputs == r.dumpedInputs
+}
+
 func (r *Run) noteDump() {
 	if p := r.stubs.dependency.process; p != nil {
 		r.dumpedTurns, r.dumpedInputs = p.Turns, p.Inputs
 	}
 }
 
-// NeedsAllDumps reports whether the dependency's state has changed although it did not run.
+// NeedsAllDumps reports whether the dependency's state has changed although it did not run or write its journal.
 func (r *Run) NeedsAllDumps() bool { return r.needsAllDumps }
 
 // AppHasNoFiles returns the value of protocol.Observations.AppStubHasNoFiles.

@@ -22,7 +22,7 @@ const (
 // server is the dependency or the application stub. It starts again for each run, so that it keeps
 // nothing in memory from another.
 type server struct {
-	setting     string // the key that has its command
+	setting     string // the key that has its command, or the title of its recipe
 	command     string
 	world       *lockstep.World
 	shell       Shell

@@ -7,8 +7,11 @@ package stubs
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -17,6 +20,7 @@ import (
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/recipes"
 )
 
 // Store holds the cluster's objects, and other data by digest; see snapshot.Store.
@@ -42,19 +46,25 @@ type Config struct {
 	Router     *application.Router // may be nil without app-stub
 	Dir        string              // the sandbox's private directory
 	Kubeconfig []byte              // an administrator's
+
+	// These are for rest-api.
+	Seed func() uint64
+	TLS  func(names ...string) (func() *tls.Config, error)
 }
 
 // Stubs holds the stubs of a campaign. It is not safe for concurrent use.
 type Stubs struct {
-	world       *lockstep.World
-	shell       Shell
-	store       Store
-	directories *directories
-	dependency  *dependency
-	app         *appStub // nil without app-stub
-	execCommand string
-	hasPodStub  bool
-	router      *application.Router // nil unless any program needs the routes
+	world          *lockstep.World
+	shell          Shell
+	store          Store
+	directories    *directories
+	dependency     *dependency
+	app            *appStub  // nil without app-stub
+	rest           *restStub // nil without rest-api
+	watchesCommits bool      // see WatchesCommits
+	execCommand    string
+	hasPodStub     bool
+	router         *application.Router // nil unless any program needs the routes
 
 	// As of the last save or Load.
 	dump  string // the digest of the dependency's dump
@@ -67,7 +77,10 @@ type Stubs struct {
 
 // Open creates the stubs' directories. No program starts before Load.
 func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
-	hasFiles := campaign.GetAppStub() != "" || campaign.GetExecStub() != "" || campaign.GetPodStub() != ""
+	if err := checkSettings(campaign); err != nil {
+		return nil, err
+	}
+	hasFiles := campaign.GetRestApi() != nil || campaign.GetAppStub() != "" || campaign.GetExecStub() != "" || campaign.GetPodStub() != ""
 	directories, err := newDirectories(c, hasFiles)
 	if err != nil {
 		return nil, fmt.Errorf("creating the stubs' directories: %w", err)
@@ -76,21 +89,109 @@ func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
 		world: c.World, shell: c.Shell, store: c.Store, directories: directories,
 		execCommand: campaign.GetExecStub(), filesTurns: unknownTurns,
 	}
-	s.dependency = &dependency{
-		server:         s.newServer("dependency", dependencyKind, campaign.GetDependency()),
-		store:          c.Store,
-		dumpCommand:    campaign.GetDependencyDump(),
-		restoreCommand: campaign.GetDependencyRestore(),
+	if err := s.openDependency(campaign); err != nil {
+		return nil, fmt.Errorf("creating the dependency's files: %w", err)
 	}
 	s.hasPodStub = campaign.GetPodStub() != ""
-	if s.hasPodStub || campaign.GetAppStub() != "" || len(campaign.GetImages()) > 0 {
-		s.router = c.Router
-	}
+	servers := application.Servers{Hosts: campaign.GetHosts(), RelayDependency: s.RelayDependency}
 	if command := campaign.GetAppStub(); command != "" {
 		s.app = &appStub{server: s.newServer("app-stub", appKind, command), stubs: s}
-		c.Router.Handler = s.app
+		servers.Handler = s.app
+	}
+	if campaign.GetRestApi() != nil {
+		if s.rest, err = newRestStub(s, campaign.GetRestApi(), c); err != nil {
+			return nil, err
+		}
+		servers.Imitate = s.rest.serve
+	}
+	needsRoutes := s.hasPodStub || SettingWithRoutes(campaign) != "" || s.dependency.command != "" || len(campaign.GetImages()) > 0
+	if needsRoutes && c.Router != nil {
+		s.router = c.Router
+		s.router.Servers = servers
 	}
 	return s, nil
+}
+
+// Close releases the resources of the campaign. s may be nil.
+func (s *Stubs) Close() {
+	if s != nil {
+		s.dependency.journal.close()
+	}
+}
+
+func checkSettings(c *protocol.Campaign) error {
+	switch {
+	case c.GetPostgres() != nil && c.GetDependency()+c.GetDependencyDump()+c.GetDependencyRestore() != "":
+		return protocol.InputErrorf("`postgres` takes the place of `dependency` and its commands; remove one of them")
+	case c.GetRestApi() != nil && c.GetAppStub() != "":
+		return protocol.InputErrorf("`rest-api` takes the place of `app-stub`; remove one of them")
+	}
+	return nil
+}
+
+// SettingWithRoutes returns a key of the campaign that cannot work without Config.Router, or "".
+func SettingWithRoutes(c *protocol.Campaign) string {
+	switch {
+	case c.GetAppStub() != "":
+		return "app-stub"
+	case c.GetRestApi() != nil:
+		return "rest-api"
+	case c.GetPostgres() != nil:
+		return "postgres"
+	case len(c.GetHosts()) > 0:
+		return "hosts"
+	}
+	return ""
+}
+
+const postgresTitle = "PostgreSQL"
+
+func (s *Stubs) openDependency(c *protocol.Campaign) error {
+	root := s.directories.root
+	d := &dependency{
+		server:         s.newServer("dependency", dependencyKind, c.GetDependency()),
+		store:          s.store,
+		dumpCommand:    c.GetDependencyDump(),
+		restoreCommand: c.GetDependencyRestore(),
+		journalPath:    filepath.Join(root, dependencyKind, journalName),
+	}
+	if c.GetPostgres() != nil {
+		dir := filepath.Join(root, "recipes")
+		if err := os.CopyFS(dir, recipes.Files); err != nil {
+			return err
+		}
+		d.setting = postgresTitle
+		d.command, d.dumpCommand = recipes.Postgres(c.GetPostgres(), dir)
+	}
+	cache := filepath.Join(root, "cache")
+	d.environment = append(d.environment, "CACHE_DIR="+cache)
+	s.dependency = d
+	s.watchesCommits = d.command != "" && d.dumpCommand != "" && (d.keepsRunning() || c.GetThorough())
+	return os.Mkdir(cache, 0o755)
+}
+
+// NeedsHistory reports whether Load cannot restore the dependency.
+func (s *Stubs) NeedsHistory() bool { return s.dependency.keepsRunning() }
+
+// WatchesCommits reports whether each response of the dependency may be a crash point. The controller's
+// connections to it must then go through RelayDependency.
+func (s *Stubs) WatchesCommits() bool { return s.watchesCommits }
+
+// CheckAlive returns an input error if the dependency or the application stub has exited.
+func (s *Stubs) CheckAlive() error {
+	if err := s.dependency.checkAlive(); err != nil || s.app == nil {
+		return err
+	}
+	return s.app.checkAlive()
+}
+
+// runOf returns the run whose controller has made a connection, or nil. The calls of stubs are only
+// forwarded.
+func (s *Stubs) runOf(client *lockstep.Conn) *Run {
+	if client.IsFromStub() {
+		return nil
+	}
+	return s.run
 }
 
 func (s *Stubs) newServer(setting, kind, command string) server {
@@ -118,10 +219,12 @@ type savedState struct {
 }
 
 // Save stores the dependency's dump and the stubs' files, and sets their digests in state.
-func (s *Stubs) Save(state *protocol.Snapshot) (err error) {
-	if s.dump, err = s.dependency.save(); err != nil {
-		return dumpFailure(err)
+func (s *Stubs) Save(state *protocol.Snapshot) error {
+	dump, err := s.dependency.save()
+	if err != nil {
+		return s.dependency.dumpFailure(err)
 	}
+	s.dump = dump
 	return s.saveFiles(state)
 }
 
@@ -132,7 +235,7 @@ func (s *Stubs) saveFiles(state *protocol.Snapshot) error {
 		return protocol.InputErrorf("cannot save the files in $%s: %v", directoryVariable, err)
 	}
 	s.files, s.filesTurns = found, s.world.StubTurns
-	if len(found) == 0 && s.app == nil {
+	if len(found) == 0 && s.app == nil && s.rest == nil {
 		state.External, state.StubFiles = s.dump, ""
 		return nil
 	}
@@ -177,8 +280,16 @@ func (s *Stubs) Load(state *protocol.Snapshot) error {
 	if err := s.dependency.load(saved.Dump); err != nil {
 		return err
 	}
+	if s.rest != nil {
+		if err := s.rest.load(saved.Files); err != nil {
+			return err
+		}
+	}
+	if s.router != nil {
+		s.router.Dependency = s.dependency.addresses
+	}
 	if s.app == nil {
-		return nil
+		return s.UpdateRoutes()
 	}
 	if err := s.app.start(); err != nil {
 		return err
@@ -232,11 +343,13 @@ func (s *Stubs) UpdateRoutes() error {
 	if _, err := s.store.Refresh(); err != nil {
 		return fmt.Errorf("reading the Services and Pods: %w", err)
 	}
-	if s.app == nil {
-		return s.router.Update(s.store.Objects(), nil)
+	ports := s.Ports()
+	if s.rest != nil {
+		ports = append(ports, s.rest.ports...)
 	}
-	if err := s.router.Update(s.store.Objects(), s.app.ports); err != nil {
-		return protocol.InputErrorf("app-stub: %v", err)
+	err := s.router.Update(s.store.Objects(), ports)
+	if err != nil && len(ports) > 0 {
+		return protocol.InputErrorf("%v", err)
 	}
-	return nil
+	return err
 }

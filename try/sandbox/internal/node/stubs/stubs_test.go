@@ -151,8 +151,8 @@ func TestDumpsOfARestingDependencyAreSkippedOnlyIfPermitted(t *testing.T) {
 }
 
 func TestAnObjectThatARunningDependencyWritesIsRecorded(t *testing.T) {
-	f := newFixture(t, "")
-	f.stubs.dependency.process = &lockstep.Process{}
+	f := newFixture(t, `dependency: "exec sleep infinity"`)
+	fake.Check(t, f.stubs.Load(f.state))
 	if f.Supervise() {
 		t.Error("nothing has changed")
 	}

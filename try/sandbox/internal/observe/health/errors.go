@@ -183,6 +183,9 @@ func (e *Errors) BlockedWrite() *protocol.BlockedWrite {
 func (e *Errors) Observations() *protocol.Observations {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	for _, logged := range e.logged {
+		e.measureQuiet(openStreak(logged.Streaks))
+	}
 	return proto.CloneOf(&protocol.Observations{
 		Panics:                 sortedByKey(e.panics),
 		LoggedErrors:           sortedByKey(e.logged),
@@ -220,6 +223,14 @@ func (e *Errors) withOccurrence(streaks []*protocol.Streak) []*protocol.Streak {
 func (e *Errors) endStreak(streaks []*protocol.Streak, end protocol.Streak_End) {
 	if streak := openStreak(streaks); streak != nil {
 		streak.End, streak.ControllerHasWorked = end, e.hasWorked
+		e.measureQuiet(streak)
+	}
+}
+
+// measureQuiet sets the QuietNs of a streak, unless that is nil.
+func (e *Errors) measureQuiet(streak *protocol.Streak) {
+	if streak != nil {
+		streak.QuietNs = e.now.Nanoseconds() - slices.Max(streak.TimesNs)
 	}
 }
 

@@ -108,9 +108,8 @@ func (r *run) observations() *protocol.Observations {
 			&protocol.MissingFeature{Name: "the expiry and renewal of a Pod's token", Remedy: "test it on a real cluster"},
 			&protocol.MissingFeature{Name: "the user's UID and extra fields in admission", Remedy: "test it on a real cluster"})
 	}
-	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
-	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
+	r.stubs.Describe(all, r.isReference())
 	if r.steps.Left() > 0 {
 		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}
 	}

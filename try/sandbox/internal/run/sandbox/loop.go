@@ -19,6 +19,9 @@ const jumpDuringFault = time.Second
 // loop drives the run until it is over. See docs/internals/run-loop.md.
 func (r *run) loop() {
 	for r.settle() {
+		if r.probe != nil && r.probe.Update() {
+			return
+		}
 		hasActed := r.act() || r.recorder.ServeWaiting()
 		if !hasActed && !r.isOver() {
 			r.jumpOrConverge()

@@ -14,7 +14,8 @@ import (
 )
 
 // The memory of a running program cannot be saved. A snapshot that has any names its protocol.Origin instead,
-// and is restored by repeating that run. The Pods then go on, as they would after a crash of the controller.
+// and is restored by repeating that run. The Pods and the dependency then go on, as they would after a crash
+// of the controller.
 
 // errReached ends a run that has repeated another up to its goal.
 var errReached = errors.New("the snapshot is reached")
@@ -42,7 +43,7 @@ func (s *sandbox) reach(goal *protocol.Snapshot) error {
 func notRepeated(observed string) error {
 	return &protocol.Failure{
 		Source:  protocol.Failure_SERVER,
-		Message: "restoring the Pods needs an exact repetition of an earlier run, but " + observed,
+		Message: "restoring the Pods or the dependency needs an exact repetition of an earlier run, but " + observed,
 	}
 }
 
@@ -50,10 +51,11 @@ func notRepeated(observed string) error {
 func (r *run) origin() *protocol.Origin {
 	s := r.sandbox
 	isRepeatable := s.world.Virtual() && r.request.RecordAt == ""
-	if !isRepeatable || !s.kubelet.HasHiddenState() {
+	if !isRepeatable || !s.kubelet.HasHiddenState() && !s.stubs.NeedsHistory() {
 		return nil
 	}
-	return &protocol.Origin{Request: r.request, Number: r.saves, IsCautious: r.options.isCautious}
+	isDumped := s.stubs.WatchesCommits() && !s.kubelet.HasHiddenState()
+	return &protocol.Origin{Request: r.request, Number: r.saves, IsCautious: r.options.isCautious, IsDumped: isDumped}
 }
 
 // checkGoal follows each snapshot.
@@ -113,7 +115,7 @@ func differingLogLine(before, now map[string]string, read func(digest string) ([
 
 // send passes a result to the client, which knows those of a repeated run already.
 func (r *run) send(message proto.Message) {
-	if r.options.goal == nil {
+	if r.options.goal == nil && r.probe == nil {
 		r.sandbox.out.Send(message)
 	} else {
 		r.sandbox.beat()

@@ -185,7 +185,7 @@ func (r *run) verify() string {
 // heartbeatPeriod is well below the time for which the client waits.
 const heartbeatPeriod = 5 * time.Second
 
-// excuse keeps the real time since began, which the Pods have used, from counting against the controller.
+// excuse keeps the real time since began, which the Pods or the dumps have used, from counting against the controller.
 func (r *run) excuse(began time.Time) {
 	r.watchdog.exclude(began)
 	r.sandbox.beat()

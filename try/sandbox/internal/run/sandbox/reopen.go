@@ -112,6 +112,7 @@ func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
 		return errUsed
 	}
 	s.endWorld()
+	s.stubs.Close()
 	s.campaign = campaign{}
 	s.proxy.User = ""
 	s.world.Set(s.baseline.time)

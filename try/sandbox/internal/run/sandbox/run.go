@@ -14,6 +14,7 @@ import (
 	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/node/stubs"
@@ -61,7 +62,8 @@ type run struct {
 	short      convergence.ShortHorizon
 	commands   commands
 	log        runLog
-	isHotLoop  bool // that has ended the run, and not the watchdog
+	probe      *application.Probe // nil unless the run only serves to explain another
+	isHotLoop  bool               // that has ended the run, and not the watchdog
 
 	errors       *health.Errors
 	views        []*protocol.ClusterView
@@ -76,8 +78,7 @@ type run struct {
 	hasSilentTimers bool
 
 	// See Observations.
-	unreachable                 []string
-	applicationRefused          bool
+	misses                      []*application.Miss
 	realImages, simulatedImages []string
 }
 
@@ -129,6 +130,9 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		r.end()
 		if err := s.checkControlPlane(); err != nil {
 			return err
+		}
+		if err := s.stubs.CheckAlive(); err != nil { // any other ending may only be its consequence
+			return r.withLog(err)
 		}
 		cause := context.Cause(r.ctx)
 		if reason, isEnding := cause.(ending); isEnding {
@@ -197,6 +201,10 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 func (s *sandbox) enter(q *protocol.RunRequest) (state *protocol.Snapshot, staleVersion int64, err error) {
 	if state, err = s.snapshots.Load(q.Snapshot); err != nil {
 		return nil, 0, err
+	}
+	if isLater := s.start != "" && q.Snapshot != s.start; isLater && state.Origin == nil && s.stubs.NeedsHistory() {
+		return nil, 0, protocol.InputErrorf("a crash would lose the data of the database or other dependency, " +
+			"because a history cannot be repeated in real time; use the virtual clock, or `dependency` with `dependency-restore`")
 	}
 	if state.Origin == nil {
 		if staleVersion, err = restore(s, state, q.Fault); err != nil {
@@ -297,7 +305,7 @@ func (r *run) connectActors(objects journal.Objects) {
 		MaySkipDumps: len(q.LongestWaitMs) > 0,
 		Journal:      r.journal,
 		Record:       r.Record,
-		Exclude:      r.watchdog.exclude,
+		Exclude:      r.excuse,
 		Fail:         r.stop,
 	})
 	r.session = s.proxy.NewSession(proxy.Config{
@@ -385,7 +393,9 @@ func (r *run) end() {
 	}
 	r.watchdog.Stop()
 	r.stop(nil)
-	r.unreachable, r.applicationRefused = s.network.Unreachable(s.snapshots.Objects())
+	if r.isReference() {
+		r.misses = s.network.Router.Misses(s.snapshots.Objects(), s.namespace)
+	}
 	s.endWorld()
 }
 
@@ -444,6 +454,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		ended.LongestWaitMs = r.longestWaitMs
 	}
 	ended.Log = r.saveLog()
+	ended.Observations.Unreachable = s.explain(r.misses, r.request)
 	s.out.Send(ended)
 }
 

@@ -105,6 +105,8 @@ type campaign struct {
 	given     workload.Given
 	start     string // ID of the initial snapshot
 
+	explained map[string][]*protocol.Unreachable // see explain
+
 	opened *protocol.OpenRequest // nil unless the set-up has succeeded
 }
 
@@ -173,8 +175,9 @@ func (s *sandbox) checkRequest(q *protocol.Request) error {
 		return protocol.InputErrorf("the first request must be open")
 	case open == nil || s.isolated:
 		return nil
-	case open.GetCampaign().GetAppStub() != "":
-		return protocol.InputErrorf("app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
+	case stubs.SettingWithRoutes(open.GetCampaign()) != "":
+		return protocol.InputErrorf("%s needs a private network, so it does not work with --allow-host-network; %s",
+			stubs.SettingWithRoutes(open.GetCampaign()), namespacesRemedy)
 	case len(open.GetCampaign().GetImages()) > 0:
 		return protocol.InputErrorf("images need network, mount and user namespaces, which this machine denies; %s", namespacesRemedy)
 	case !open.AllowHostNetwork:

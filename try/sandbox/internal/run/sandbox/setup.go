@@ -62,6 +62,7 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 
 func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 	s.opened = q
+	s.explained = map[string][]*protocol.Unreachable{}
 	s.out.Send(&protocol.Opened{
 		Snapshot:       s.start,
 		Isolated:       s.isolated,
@@ -127,8 +128,8 @@ func (u *setUp) prepareStubs() error {
 	if err != nil {
 		return err
 	}
-	if c.GetAppStub() != "" && s.network.Router == nil {
-		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", s.network.ResolverErr)
+	if key := stubs.SettingWithRoutes(c); key != "" && s.network.Router == nil {
+		return protocol.InputErrorf("%s cannot replace the resolver's configuration: %v", key, s.network.ResolverErr)
 	}
 	if err := u.prepareKubelet(); err != nil {
 		return err
@@ -140,6 +141,8 @@ func (u *setUp) prepareStubs() error {
 		Router:     s.network.Router,
 		Dir:        s.private,
 		Kubeconfig: s.credentials.Kubeconfig("default"),
+		Seed:       s.nextSeed,
+		TLS:        s.authority.ServerConfig,
 	})
 	if err != nil {
 		return err
@@ -159,15 +162,9 @@ func (u *setUp) prepareStubs() error {
 		Kubelet: s.kubelet,
 		Manager: manager,
 	})
-	var onBoundary func()
-	if c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" {
-		onBoundary = func() {
-			if s.current != nil {
-				s.current.stubs.RecordExternal()
-			}
-		}
+	if s.stubs.WatchesCommits() {
+		s.network.Intercept(s.stubs.RelayDependency)
 	}
-	s.network.Intercept(onBoundary)
 	return nil
 }
 
@@ -201,6 +198,9 @@ func (u *setUp) prepareKubelet() error {
 func (s *sandbox) shellSpec(c *protocol.Campaign) kubelet.ShellSpec {
 	commands := []string{
 		c.GetDependency(), c.GetDependencyDump(), c.GetDependencyRestore(), c.GetAppStub(), c.GetExecStub(), c.GetPodStub(),
+	}
+	if c.GetPostgres() != nil {
+		commands = append(commands, "postgres") // for an installation outside the system's directories
 	}
 	clients := []*protocol.Client{c.GetVerify()}
 	for _, step := range c.GetSteps() {

@@ -1,0 +1,187 @@
+"""Tests controllers that use PostgreSQL, a REST API or another dependency."""
+
+import os
+import re
+import shutil
+
+import pytest
+
+import table
+from support import TREE, shared_sandboxes, try_setup
+from support.programs import Program
+
+pytestmark = pytest.mark.usefixtures("shared_sandbox", "compiled_cases")
+
+CASES = TREE / "try/cases"
+PROGRAM = f"{table.PYTHON} database_controllers.py"
+REST_API = {"port": 8000, "answers": {"GET /health": {"status": "ok"}}}
+
+
+def postgres(**settings):
+    return {"postgres": {"user": "admin", **settings}, "hosts": ["db.example.com"]}
+
+
+@pytest.fixture
+def stopgap(try_program, directory):
+    """Runs a command on a controller, checks the exit code and returns the output."""
+    def run(code, command, controller, settings, *words):
+        config = try_setup.write_config(directory, {
+            "processes": [{"command": [*PROGRAM.split(), controller, *words]}],
+            "crds": ["objects/crd.yaml"], "apply": ["objects/app.yaml"], "faults": ["crash"],
+        } | settings)
+        flags = ["--parallel=1"] if command == "try" else []
+        return Program(try_program, CASES).run(
+            code, command, config, f"--schedule-dir={directory}/schedules", *flags)
+
+    return run
+
+
+class TestDependency:
+    def test_keeps_its_data_without_a_dump(self, stopgap):
+        settings = {"dependency": f"exec {PROGRAM} server"}
+        assert "dependency is not compared" in stopgap(0, "try", "needs_its_data", settings)
+        stopgap(1, "try", "needs_its_data", settings | {"dependency-restore": "true"})
+
+    def test_an_exit_during_a_run_is_an_error(self, stopgap):
+        output = stopgap(2, "try", "gives_advice", {"dependency": "sleep 100; echo full; exit 7"})
+        assert "dependency exited with code 7: full" in output
+
+    @pytest.mark.nightly
+    def test_real_time_does_not_lose_the_data_silently(self, stopgap):
+        settings = {"dependency": f"exec {PROGRAM} server", "real-time": True, "real-horizon": "1s"}
+        assert "a crash would lose the data" in stopgap(3, "try", "gives_advice", settings)
+
+
+@pytest.mark.installs("postgres")
+class TestPostgres:
+    def test_the_example_runs_its_sql_twice_as_the_page_shows(self, try_program, directory):
+        reports = []
+        for _ in range(2):
+            shutil.rmtree(directory / "schedules", ignore_errors=True)
+            output = Program(try_program, directory).report(
+                1, "try --example migration --faults crash --parallel 1 --json report.json")
+            reports.append((output, (directory / "report.json").read_text()))
+        assert reports[0] == reports[1]
+        page = (TREE / "docs/try/applications.md").read_text()
+        for line in re.search(r"    BUG 1.*?\n\n", page, re.DOTALL)[0].splitlines():
+            assert line.strip(" .") in output
+
+    @pytest.mark.parametrize("faults", ["crash", pytest.param("all", marks=pytest.mark.nightly)])
+    def test_the_fixed_example_passes(self, try_program, directory, faults):
+        Program(try_program, directory).report(
+            0, f"try --example migration-fixed --faults {faults} --parallel 1")
+
+    def test_times_gaps_salts_and_locks_are_no_finding(self, stopgap):
+        output = stopgap(0, "try", "repeats_harmlessly", postgres(setup="""
+            CREATE USER app;
+            CREATE TABLE teams (id serial PRIMARY KEY, name text UNIQUE,
+                                seen timestamptz DEFAULT now());
+            CREATE TABLE members (id int GENERATED ALWAYS AS IDENTITY,
+                                  team int UNIQUE REFERENCES teams)
+            """))
+        assert "WARNING" not in output
+
+    @pytest.mark.parametrize("first", [
+        "SELECT", pytest.param("SET synchronous_commit = off", marks=pytest.mark.nightly)])
+    def test_a_crash_follows_each_commit(self, stopgap, first):
+        output = stopgap(1, "try", "skips_grant", postgres(databases=["shop"]), first)
+        assert "Missing external entry databases.shop.schemas.sales.grants[=U/admin]" in output
+        assert 'crashes after "CREATE SCHEMA in the database"' in output
+
+    @pytest.mark.nightly
+    def test_a_password_must_match_its_secret(self, stopgap):
+        settings = postgres(setup="CREATE USER app")
+        assert "does not match" in stopgap(1, "try", "sets_password", settings)
+        stopgap(0, "try", "sets_password", settings | {"faults": ["default"]}, "fixed")
+
+    @pytest.mark.nightly
+    def test_a_client_reaches_the_server(self, stopgap):
+        query = "psql -h localhost -U admin -d postgres -Atc 'TABLE pg_roles' | grep app_"
+        stopgap(0, "check", "leaks_role", postgres() | {"verify": {"command": query}})
+
+    @pytest.mark.nightly
+    def test_a_copy_of_the_recipe_finds_a_leaked_role(self, stopgap, directory):
+        recipe = shutil.copytree(TREE / "try/sandbox/recipes/postgres", directory / "recipe")
+        assert "Extra external entry roles.app_" in stopgap(1, "try", "leaks_role", {
+            "dependency": f"exec sh {recipe}/serve.sh 5432 admin",
+            "dependency-dump": f"exec sh {recipe}/dump.sh", "hosts": ["db.example.com"]})
+
+    def test_a_missing_server_names_its_package(self, try_program, directory):
+        hide = 'mount -t tmpfs none /usr/lib/postgresql && exec "$0" try --example migration'
+        namespaces = ["--mount"] if os.getuid() == 0 else ["--mount", "--map-root-user"]
+        output = Program("unshare", directory, **shared_sandboxes.unshared()).run(
+            2, *namespaces, "sh", "-c", hide, try_program)
+        assert "Install the package postgresql" in output
+
+    def test_a_server_that_does_not_start_is_an_error(self, stopgap):
+        output = stopgap(2, "check", "leaks_role", postgres(
+            setup="ALTER SYSTEM SET shared_preload_libraries = absent"))
+        assert re.search(r'(?s)PostgreSQL exited with code 1:.*"absent"', output)
+
+    def test_a_server_that_dies_in_a_recovery_is_no_bug(self, stopgap):
+        output = stopgap(3, "try", "kills_server", postgres())
+        assert "PostgreSQL exited with code" in output
+        assert "BUG" not in output
+
+    @pytest.mark.nightly
+    @pytest.mark.parametrize(("controller", "remedy"), [
+        ("requires_tls", "sslmode=disable"), ("skips_grant", "its setting `databases`")])
+    def test_a_refused_login_has_a_remedy(self, stopgap, controller, remedy):
+        assert remedy in stopgap(3, "check", controller, postgres())
+
+
+class TestRestApi:
+    @pytest.mark.parametrize("host", ["api.example.com", "localhost"])
+    def test_a_repeated_post_is_an_extra_entry(self, stopgap, host):
+        settings = {"rest-api": REST_API | {"generated": {"id": "$number"}}, "hosts": [host],
+                    "env": [f"API={host}:8000"], "faults": ["crash", "lost-response"]}
+        output = stopgap(1, "try", "adds_user", settings)
+        assert "Extra external entry app/api./users." in output
+        assert f"POST Host {host} /users" in output
+        assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")
+
+    def test_check_lists_the_calls_without_an_answer(self, stopgap):
+        assert "could not answer GET /health: " in stopgap(
+            3, "check", "adds_user", {"rest-api": {"port": 8000}, "hosts": ["api.example.com"]})
+
+    def test_check_names_a_path_that_may_be_no_list(self, stopgap):
+        assert "takes /status for a list" in stopgap(
+            3, "check", "reads_status", {"rest-api": REST_API, "hosts": ["api.example.com"]})
+
+    def test_https_has_a_certificate_of_the_cluster(self, stopgap):
+        script = ("curl -fsS --cacert /var/run/secrets/kubernetes.io/serviceaccount/ca.crt "
+                  f"-d name=ann https://api.example.com/users && exec {PROGRAM} gives_advice")
+        stopgap(0, "check", "", {"processes": [{"command": ["sh", "-c", script]}], "rest-api": {},
+                                 "hosts": ["api.example.com"],
+                                 "expect": ["external.contains('ann')"]})
+
+
+class TestAdvice:
+    def test_a_secret_host_is_named_by_its_key(self, stopgap, directory):
+        (directory / "secret.yaml").write_text("""
+            {apiVersion: v1, kind: Secret, metadata: {name: server, namespace: shop},
+             stringData: {address: canary.example.com, password: postgres}}""")
+        output = stopgap(3, "check", "reads_address",
+                         {"apply": ["objects/app.yaml", f"{directory}/secret.yaml"]})
+        assert ("port 5432 of HOST (PostgreSQL); HOST is named in the key address of "
+                "Secret shop/server") in output
+        assert "needs `postgres: {}` and `hosts: [HOST]`" in output
+        assert "canary" not in output
+
+    @pytest.mark.parametrize(("address", "settings"), [
+        ("api.example.com:81", "`rest-api: {port: 81}` and `hosts: [api.example.com]`"),
+        ("127.0.0.1:81", "`rest-api: {port: 81}` and `hosts: [localhost]`"),
+        ("web.shop", "`rest-api: {port: 3000}`")])
+    def test_an_http_call_leads_to_the_rest_api(self, stopgap, address, settings):
+        assert f"needs {settings}\n" in stopgap(3, "check", "adds_user", {
+            "env": [f"API={address}"], "apply": ["objects/app.yaml", "objects/service.yaml"]})
+
+    def test_an_error_only_warns_if_it_stops(self, stopgap):
+        assert re.search("warning: .*missing TLS", stopgap(0, "try", "gives_advice", {}))
+        assert "keeps logging" in stopgap(3, "check", "gives_advice", {}, "forever")
+
+    def test_a_step_finds_a_kind_whose_singular_name_differs(self, stopgap, directory):
+        crd = (CASES / "objects/crd.yaml").read_text().replace("singular: app", "singular: other")
+        (directory / "crd.yaml").write_text(crd)
+        stopgap(0, "check", "gives_advice",
+                {"crds": [f"{directory}/crd.yaml"], "steps": [{"delete": "App/shop/main"}]})

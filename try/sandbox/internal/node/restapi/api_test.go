@@ -1,0 +1,106 @@
+package restapi
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/prototext"
+
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/testing/fake"
+)
+
+// converse checks lines of the form "METHOD URL [BODY] -> STATUS [BODY] [unanswered]". The state is saved and
+// loaded after each, as in a crash.
+func converse(t *testing.T, settings, script string) {
+	t.Helper()
+	parsed := &protocol.RestApi{}
+	fake.Check(t, prototext.Unmarshal([]byte(settings), parsed))
+	var count uint64
+	api, err := New(parsed, func() uint64 { count++; return count }, time.Now)
+	fake.Check(t, err)
+	for line := range strings.Lines(strings.TrimSpace(script)) {
+		request, want, _ := strings.Cut(strings.TrimSpace(line), " -> ")
+		words := append(strings.SplitN(request, " ", 3), "")
+		address, err := url.Parse(words[1])
+		fake.Check(t, err)
+		response := api.Serve(Request{Method: words[0], URL: address, Body: []byte(words[2])})
+		got := fmt.Sprint(response.Code)
+		if response.Code < 400 && len(response.Body) > 0 {
+			got += " " + string(response.Body)
+		}
+		if response.Problem != "" {
+			got += " unanswered"
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", request, got, want)
+		}
+		fake.Check(t, api.Load(api.Save()))
+	}
+}
+
+func TestAnItemIsStoredUnderEachOfItsKeys(t *testing.T) {
+	converse(t, `keys: ["id", "name"] generated: '{"id": "$number"}'`, `
+		GET /v1/users -> 200 []
+		GET /v1/users/chris -> 404
+		POST /v1/users/ {"name":"chris"} -> 201 {"id":1000001,"name":"chris"}
+		POST /v1/users {"name":"chris"} -> 409
+		PUT /v1/users/chris {"a":1} -> 200 {"a":1,"id":1000001,"name":"chris"}
+		PATCH /v1/users/1000001 {"a":null} -> 200 {"id":1000001,"name":"chris"}
+		PATCH /v1/users/chris [{"op":"add","path":"/b","value":2}] -> 200 {"b":2,"id":1000001,"name":"chris"}
+		POST /v1/users/chris/keys {"id":"k"} -> 201 {"id":"k"}
+		GET /v1/users/1000001/keys -> 200 [{"id":"k"}]
+		DELETE /v1/users/chris -> 204
+		DELETE /v1/users/chris -> 404
+		GET /v1/users/1000001/keys/k -> 404`)
+}
+
+func TestAPutStoresAnyBody(t *testing.T) {
+	converse(t, ``, `
+		PUT /hosts/%2f -> 201 {}
+		GET /hosts/%2F -> 200 {}
+		PUT /policies/a allow all -> 201 allow all
+		GET /policies/a -> 200 allow all
+		PUT /settings {"a":1} -> 201 {"a":1}
+		GET /settings -> 200 {"a":1}`)
+}
+
+func TestAListIsFilteredAndEnds(t *testing.T) {
+	converse(t, ``, `
+		POST /users [{"id":"a"},{"id":"b"}] -> 201 [{"id":"a"},{"id":"b"}]
+		POST /users [{"id":"c"},{"id":"b"}] -> 409
+		GET /users?id=b&limit=10 -> 200 [{"id":"b"}]
+		GET /users?page=2 -> 200 []
+		GET /users?offset=2 -> 200 []
+		DELETE /users?id=b -> 204
+		GET /users?search=b -> 200 [{"id":"a"}] unanswered`)
+}
+
+func TestACallWithoutAClearMeaningIsUnanswered(t *testing.T) {
+	converse(t, ``, `
+		GET /health -> 404 unanswered
+		POST /backups/create {"a":1} -> 404 unanswered
+		POST /users text -> 501 unanswered
+		PUT /users {"id":"a"} -> 501 unanswered
+		POST /users {"id":"a"} -> 201 {"id":"a"}
+		DELETE /users?number=1 -> 501 unanswered`)
+}
+
+func TestSettingsDescribeOtherForms(t *testing.T) {
+	converse(t, `keys: "name" collections: "/user" answers: '{"/health/**": "ok", "GET /health/ready": [1]}'
+		calls {call: "POST /user" status: 200 response: '{"userId": "$value.name"}'}
+		calls {call: "GET /lookup" as: "GET /user/$login"}
+		calls {call: "POST /user/*/remove" as: "DELETE /user/$1"}
+		calls {call: "/**" request: "user" response: '{"data": "$value"}' list: '{"all": "$value", "n": "$count"}'}`, `
+		GET /health/a/b -> 200 ok
+		GET /health/ready -> 200 [1]
+		GET /user -> 200 {"all":[],"n":0}
+		POST /user {"user":{"name":"a"}} -> 200 {"userId":"a"}
+		GET /lookup?login=a -> 200 {"data":{"name":"a"}}
+		GET /lookup -> 501 unanswered
+		POST /user/a/remove -> 200 {"data":{"name":"a"}}
+		GET /lookup?login=a -> 404`)
+}

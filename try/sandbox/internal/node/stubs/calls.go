@@ -1,0 +1,70 @@
+package stubs
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// calls holds the problems of the controller's calls to its application in one run.
+type calls struct {
+	failed     map[string]bool // sentences
+	unanswered map[call]string // with the reason
+	emptyLists map[call]string // see restapi.Response.EmptyList
+}
+
+type call struct{ method, path string }
+
+func (c call) String() string { return c.method + " " + proxy.PathPattern(c.path) }
+
+// noteStatus leaves out the statuses by which a client learns whether an item exists.
+func (c calls) noteStatus(x *lockstep.Exchange, code int) {
+	if code >= http.StatusBadRequest && code != http.StatusNotFound && code != http.StatusConflict {
+		c.failed[fmt.Sprintf("%v got the status %d", call{x.Method, x.URL.Path}, code)] = true
+	}
+}
+
+// Describe sets the fields of all that concern the application. isReference is true for a whole run without faults.
+func (r *Run) Describe(all *protocol.Observations, isReference bool) {
+	s, d := r.stubs, r.stubs.dependency
+	all.AppStubHasNoFiles = s.app != nil && r.AppHasNoFiles()
+	if d.traffic.NeedsTLS() {
+		r.calls.failed["the controller requires TLS, which this PostgreSQL server does not offer; give the controller sslmode=disable"] = true
+	}
+	for one, list := range r.calls.emptyLists {
+		if !s.rest.api.HasHadItems(list) {
+			r.calls.failed[fmt.Sprintf("%v found nothing: `rest-api` takes %s for a list, and it never had an item; see `answers` and `collections`",
+				one, proxy.PathPattern(list))] = true
+		}
+	}
+	all.FailedCalls = sortedTexts(r.calls.failed)
+	unanswered := map[string]bool{}
+	for one, reason := range r.calls.unanswered {
+		unanswered[fmt.Sprint(one, ": ", reason)] = true
+	}
+	all.UnansweredCalls = sortedTexts(unanswered)
+
+	note := func(applies bool, text string) {
+		if applies {
+			all.ApplicationNotes = append(all.ApplicationNotes, text)
+		}
+	}
+	note(s.rest != nil, "imitated by `rest-api`, which stores what it is sent; the real API may behave otherwise")
+	note(d.setting == postgresTitle, "real PostgreSQL; times and columns that a sequence fills are not compared")
+	note(d.command != "" && d.dumpCommand == "", "the state of the dependency is not compared, because there is no `dependency-dump`")
+	note(d.traffic.Unknown > d.initialPasswords, "a role's password is not compared, because only its salted hash was seen")
+	isShipped := s.rest != nil || d.setting == postgresTitle
+	note(isShipped && isReference && !r.hasChanged, "its state never changes in the reference run, so no side effect is tested")
+}
+
+func sortedTexts(set map[string]bool) (texts []string) {
+	for _, text := range slices.Sorted(maps.Keys(set)) {
+		texts = append(texts, validUTF8(text))
+	}
+	return texts
+}

@@ -1,0 +1,58 @@
+package stubs
+
+import (
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/postgres"
+)
+
+// RelayDependency copies bytes in both directions until server ends, and closes it. Call it in the task of client.
+// It records each change before the controller gets the response.
+func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
+	defer server.Close()
+	connection := s.dependency.traffic.NewConnection()
+	isClientOpen := true
+	hasRequest := func() bool { return isClientOpen && client.Readable() }
+	for s.world.Err() == nil && !client.IsReleased() {
+		s.world.Wait(lockstep.Immediate, func() bool { return server.Readable() || hasRequest() })
+		r := s.runOf(client)
+		if !server.Readable() {
+			request := client.Take()
+			connection.Request(request)
+			server.Write(request)
+			if isClientOpen = !client.Ended(); !isClientOpen {
+				server.CloseWrite()
+			}
+			if r != nil { // otherwise the requests of two connections would share a crash point
+				s.world.SettlePods()
+			}
+		}
+		if response := server.Take(); len(response) > 0 {
+			if outcome := connection.Response(response); r != nil {
+				r.noteResponse(outcome)
+			}
+			client.Write(response)
+		}
+		if server.Ended() && len(server.Buffered()) == 0 {
+			return
+		}
+	}
+}
+
+// futileMax is how often a transaction must leave one state as it is before it no longer causes a dump. Many
+// controllers repeat their GRANTs in each reconcile. A dump still precedes the next write and the next jump.
+const futileMax = 2
+
+func (r *Run) noteResponse(outcome postgres.Outcome) {
+	for _, text := range outcome.Errors {
+		r.calls.failed[text] = true
+	}
+	if !outcome.MayHaveCommitted || !r.stubs.watchesCommits || r.config.Journal.HasChanges() {
+		return
+	}
+	if outcome.Transaction != "" {
+		if r.futile[outcome.Transaction]++; r.futile[outcome.Transaction] > futileMax {
+			return
+		}
+	}
+	r.recordChangeBy(outcome.Command)
+}
