@@ -201,9 +201,10 @@ class TestCheck:
         project.configure("sh", "-c", calls + WAITING, apply=["task.yaml"],
                           env=["POD={containers: [{name: a, image: b}]}"])
         for command in ["check"], ["try", "--max-runs=1"]:
-            assert (
-                "reach absolute.example, example.org, port 80 of Service default/web; "
-                in project.stopgap(3, *command))
+            output = project.stopgap(3, *command)
+            for server in ("absolute.example", "example.org", "Service default/web"):
+                assert f"could not reach port 80 of {server} (HTTP)" in output
+            assert "of kubernetes.default.svc" not in output
 
     def test_a_field_without_a_value_is_omitted(self, project):
         crd = yaml.safe_load((EXAMPLES / "crds.yaml").read_text())
