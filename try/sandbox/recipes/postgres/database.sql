@@ -17,7 +17,11 @@ DECLARE
   relation record;
   entry jsonb;
   numbered jsonb;  -- By the OID of a table: the columns whose values come from a sequence.
-  referenced_rows text;
+  -- By the OID of such a table: an expression for a row without these numbers.
+  expressions jsonb := '{}';
+  depth_max CONSTANT integer := 4;  -- Of a chain of foreign keys, which may have a cycle.
+  other record;
+  others jsonb := '{}';
   lines text[];
 BEGIN
   SELECT array_agg(objid), array_agg(classid) INTO objects, catalogs
@@ -39,28 +43,55 @@ BEGIN
     'large-objects', (SELECT count(*) FROM pg_largeobject_metadata),
     'comments', (
       SELECT jsonb_object_agg(pg_describe_object(classoid, objoid, objsubid), description)
-      FROM pg_description WHERE objoid >= 16384),
-    -- Of these, only the names are compared.
-    'other-objects', jsonb_build_object('$set', ARRAY(
-      SELECT pg_describe_object(catalog, object, 0) FROM unnest(catalogs, objects) AS own (catalog, object)
-      WHERE catalog <> ALL ('{pg_class, pg_type, pg_proc, pg_attrdef, pg_constraint, pg_trigger, pg_rewrite,
-                              pg_policy, pg_default_acl, pg_extension}'::regclass[])
-      UNION ALL SELECT 'subscription ' || subname FROM pg_subscription
-      ORDER BY 1)));
+      FROM pg_description WHERE objoid >= 16384));
+
+  -- The kinds without a query below, and the objects of PostgreSQL or an extension on which a role has a grant.
+  FOR other IN
+    SELECT catalog, object FROM unnest(catalogs, objects) AS own (catalog, object)
+    WHERE catalog <> ALL ('{pg_class, pg_type, pg_proc, pg_attrdef, pg_constraint, pg_trigger, pg_rewrite,
+                            pg_policy, pg_default_acl, pg_extension}'::regclass[])
+    UNION
+    SELECT classid, objid FROM pg_shdepend
+    WHERE deptype = 'a' AND objid <> ALL (coalesce(objects, '{}'))
+      AND classid <> ALL ('{pg_database, pg_namespace, pg_default_acl, pg_largeobject}'::regclass[])
+      AND dbid IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+    UNION
+    SELECT tableoid, oid FROM pg_subscription
+  LOOP
+    -- Columns of other types hold OIDs and statistics, which differ between runs.
+    EXECUTE format('SELECT to_jsonb(own) FROM %s own WHERE oid = %s', other.catalog::regclass, other.object) INTO entry;
+    SELECT jsonb_object_agg(key, CASE jsonb_typeof(value) WHEN 'array' THEN jsonb_build_object('$set', value) ELSE value END)
+    INTO entry
+    FROM jsonb_each(entry) JOIN pg_attribute ON attrelid = other.catalog AND attname = key
+    WHERE atttypid = ANY (ARRAY['boolean', '"char"', 'text', 'text[]', 'aclitem[]']::regtype[]);
+    others := others || jsonb_build_object(
+      pg_describe_object(other.catalog, other.object, 0),
+      coalesce(entry, '{}') || jsonb_build_object('catalog', other.catalog::regclass));
+  END LOOP;
+  contents := contents || jsonb_build_object('other-objects', others);
 
   IF 'pg_proc'::regclass = ANY (catalogs) THEN
-    contents := contents || jsonb_build_object('functions', (
+    BEGIN
       SELECT jsonb_object_agg(oid::regprocedure, jsonb_build_object(
-        'owner', pg_get_userbyid(proowner), 'source', prosrc, 'security-definer', prosecdef,
+        'owner', pg_get_userbyid(proowner),
+        'definition', CASE WHEN prokind <> 'a' THEN pg_get_functiondef(oid) END,
         'grants', jsonb_build_object('$set', ARRAY(
           SELECT replace(unnest(coalesce(proacl, acldefault('f', proowner)))::text, '"', '') ORDER BY 1))))
-      FROM pg_proc WHERE oid = ANY (objects) AND NOT pg_is_other_temp_schema(pronamespace)));
+      INTO entry
+      FROM pg_proc WHERE oid = ANY (objects) AND NOT pg_is_other_temp_schema(pronamespace);
+    EXCEPTION WHEN lock_not_available THEN  -- A body names a locked table; see below.
+      entry := previous -> 'functions';
+    END;
+    contents := contents || jsonb_build_object('functions', entry);
   END IF;
 
   IF 'pg_type'::regclass = ANY (catalogs) THEN
     contents := contents || jsonb_build_object('types', (
       SELECT jsonb_object_agg(oid::regtype, jsonb_build_object(
         'owner', pg_get_userbyid(typowner), 'base', nullif(typbasetype, 0)::regtype,
+        'grants', jsonb_build_object('$set', ARRAY(
+          SELECT replace(unnest(coalesce(typacl, acldefault('T', typowner)))::text, '"', '') ORDER BY 1)),
+        'constraints', ARRAY(SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = t.oid ORDER BY 1),
         'labels', ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)))
       FROM pg_type t WHERE oid = ANY (objects) AND typtype IN ('d', 'e', 'r')));
   END IF;
@@ -79,6 +110,22 @@ BEGIN
     FROM (SELECT attrelid, array_agg(attname) AS names
           FROM columns JOIN pg_attribute ON attrelid = table_oid AND attnum = number GROUP BY 1) AS by_table;
 
+    -- A foreign key to such a number is shown as the row to which it refers. Each round wraps the
+    -- expressions of the last one, and calls its own row rowDEPTH.
+    FOR depth IN REVERSE depth_max..0 LOOP
+      EXIT WHEN numbered IS NULL;
+      SELECT jsonb_object_agg(key, concat(format('(to_jsonb(row%s.*) - %L::text[])', depth, value), (
+        SELECT string_agg(format(
+          ' || jsonb_build_object(%1$L, (SELECT min((%2$s)::text)::jsonb FROM %3$s row%4$s WHERE row%4$s.%5$I = row%6$s.%1$I))',
+          source.attname, expressions ->> confrelid::text, confrelid::regclass, depth + 1, target.attname, depth),
+          '' ORDER BY c.oid DESC)  -- The key to a partitioned table overrides those to its partitions.
+        FROM pg_constraint c, unnest(conkey, confkey) AS pair (source_number, target_number), pg_attribute source, pg_attribute target
+        WHERE depth < depth_max AND conrelid = key::oid AND source.attrelid = conrelid AND source.attnum = source_number
+          AND target.attrelid = confrelid AND target.attnum = target_number
+          AND target.attname = ANY ((numbered ->> confrelid::text)::name[]))))
+      INTO expressions FROM jsonb_each_text(numbered);
+    END LOOP;
+
     FOR relation IN
       SELECT *, replace(oid::regclass::text, '"', '') AS name FROM pg_class
       WHERE oid = ANY (objects) AND relkind NOT IN ('i', 'I', 't') AND relpersistence <> 't'
@@ -87,6 +134,13 @@ BEGIN
         entry := jsonb_build_object(
           'owner', pg_get_userbyid(relation.relowner),
           'row-security', relation.relrowsecurity,
+          'forces-row-security', relation.relforcerowsecurity,
+          'replica-identity', relation.relreplident,
+          'persistence', relation.relpersistence,
+          'options', jsonb_build_object('$set', coalesce(relation.reloptions, '{}')),
+          'parents', ARRAY(SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = relation.oid ORDER BY inhseqno),
+          'partition', pg_get_expr(relation.relpartbound, relation.oid),
+          'sequence', (SELECT to_jsonb(s) - 'seqrelid' FROM pg_sequence s WHERE seqrelid = relation.oid),
           'query', CASE WHEN relation.relkind IN ('v', 'm') THEN pg_get_viewdef(relation.oid) END,
           'grants', jsonb_build_object('$set', ARRAY(
             SELECT replace(unnest(coalesce(relation.relacl, acldefault(
@@ -115,19 +169,11 @@ BEGIN
             ORDER BY 1)));
 
         IF relation.relkind IN ('r', 'm') AND relation.relispopulated THEN
-          -- A foreign key to such a number is shown as the row to which it refers.
-          SELECT string_agg(format(
-            ' || jsonb_build_object(%L, (SELECT min((to_jsonb(other.*) - %L::text[])::text)::jsonb FROM %s other WHERE other.%I = own.%I))',
-            source.attname, numbered ->> confrelid::text, confrelid::regclass, target.attname, source.attname), '')
-          INTO referenced_rows
-          FROM pg_constraint, unnest(conkey, confkey) AS pair (source_number, target_number), pg_attribute source, pg_attribute target
-          WHERE conrelid = relation.oid AND source.attrelid = conrelid AND source.attnum = source_number
-            AND target.attrelid = confrelid AND target.attnum = target_number
-            AND target.attname = ANY ((numbered ->> confrelid::text)::name[]);
           -- A partition has the identity columns of its root.
-          EXECUTE format('SELECT ARRAY(SELECT ((to_jsonb(own.*) - %L::text[])%s)::text FROM ONLY %s own ORDER BY 1)',
-                         coalesce(numbered ->> pg_partition_root(relation.oid)::oid::text, numbered ->> relation.oid::text, '{}'),
-                         referenced_rows, relation.oid::regclass)
+          EXECUTE format('SELECT ARRAY(SELECT (%s)::text FROM ONLY %s row0 ORDER BY 1)',
+                         coalesce(expressions ->> pg_partition_root(relation.oid)::oid::text,
+                                  expressions ->> relation.oid::text, 'to_jsonb(row0.*)'),
+                         relation.oid::regclass)
           INTO lines;
           entry := entry || jsonb_build_object('rows', jsonb_build_object('$set', lines));
         END IF;
