@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
+#include "try/search/schedule.h"
 #include "try/state/text.h"
 
 namespace try_ {
@@ -48,6 +49,12 @@ std::vector<std::string> FormsOf(const std::string& value) {
   // Go's JSON encoder also escapes HTML.
   forms.push_back(
       absl::StrReplaceAll(forms.back(), {{"&", "\\u0026"}, {"<", "\\u003c"}, {">", "\\u003e"}}));
+  // A row of a table is JSON inside a JSON dump, and shows binary data in hexadecimal.
+  forms.push_back(JsonEscaped(JsonEscaped(value)));
+  forms.push_back(absl::BytesToHexString(value));
+  // The name of an entry escapes brackets; see EntriesIn.
+  for (const std::string& item : {value, JsonEscaped(value)})
+    forms.push_back(absl::StrReplaceAll(item, {{"[", "%5B"}, {"]", "%5D"}}));
   forms.push_back(PercentEncoded(value));
   forms.push_back(absl::Base64Escape(value));
   // Inside a longer text, the encoding depends on the value's offset.
@@ -77,6 +84,17 @@ size_t PartLength(absl::string_view text, absl::string_view form) {
   return length;
 }
 
+// The sandbox puts these digests into a dump. They have no salt, so they reveal a weak password.
+// See: try/sandbox/internal/node/postgres/passwords.go
+void RedactPasswordDigests(std::string& text) {
+  constexpr std::string_view kPrefix = "password-digest:";
+  for (size_t at = 0; (at = text.find(kPrefix, at)) != text.npos;) {
+    at += kPrefix.size();
+    const size_t end = std::min(text.find_first_not_of("0123456789abcdef", at), text.size());
+    if (end > at) text.replace(at, end - at, kRedactedSecret);
+  }
+}
+
 }  // namespace
 
 Environment::Environment(const std::vector<std::string>& entries) {
@@ -95,6 +113,7 @@ void Environment::Hide(const std::string& value, const std::string& placeholder)
 }
 
 std::string Environment::Redact(std::string text) const {
+  RedactPasswordDigests(text);
   if (placeholders_.empty()) return text;
   std::string redacted;
   for (absl::string_view rest = text; !rest.empty();) {

@@ -27,6 +27,17 @@ TEST(TryEnvironmentTest, RedactsAValueWhoseStartIsCutOff) {
             "...<redacted>, ...<redacted>... battery-staple");
 }
 
+TEST(TryEnvironmentTest, RedactsTheDigestOfAnyDatabasePassword) {
+  EXPECT_EQ(Environment({}).Redact("sha256:30c952fab122 password-digest:30c952fab122"),
+            "sha256:30c952fab122 password-digest:<redacted>");
+}
+
+TEST(TryEnvironmentTest, RedactsAValueInARowOfATable) {
+  Environment environment({});
+  environment.Hide("abc\"def[", "X");
+  EXPECT_EQ(environment.Redact(R"(abc\\\"def[ abc\"def%5B 616263226465665b)"), "X X X");
+}
+
 TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
   setenv("TEST_URL", "db?user=a&password=<b>", 1);
   EXPECT_EQ(Environment({"TEST_URL"}).Redact("db?user=a\\u0026password=\\u003cb\\u003e"),

@@ -17,7 +17,9 @@ SELECT jsonb_build_object(
     SELECT jsonb_object_agg(rolname, jsonb_build_object(
       'login', rolcanlogin, 'superuser', rolsuper, 'inherit', rolinherit, 'createrole', rolcreaterole,
       'createdb', rolcreatedb, 'replication', rolreplication, 'bypassrls', rolbypassrls,
-      'connection-limit', rolconnlimit, 'password', rolpassword, 'valid-until', nullif(rolvaliduntil, 'infinity'),
+      'connection-limit', rolconnlimit, 'valid-until', nullif(rolvaliduntil, 'infinity'),
+      -- The salt of an MD5 hash is the role's name.
+      'password', regexp_replace(rolpassword, '^md5', 'MD5$' || encode(convert_to(rolname, 'UTF8'), 'hex') || '$'),
       'comment', (SELECT description FROM pg_shdescription WHERE objoid = r.oid),
       'member-of', jsonb_build_object('$set', ARRAY(
         SELECT DISTINCT pg_get_userbyid(roleid) || CASE WHEN admin_option THEN ' with admin option' ELSE '' END

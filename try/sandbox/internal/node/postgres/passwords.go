@@ -2,10 +2,12 @@ package postgres
 
 import (
 	"crypto/hmac"
+	"crypto/md5"
 	"crypto/pbkdf2"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,7 +17,10 @@ import (
 
 var (
 	// The groups are the iterations, the salt and the ServerKey. See RFC 5803.
-	verifier       = regexp.MustCompile(`SCRAM-SHA-256\$(\d{1,6}):([\w+/=]+)\$[\w+/=]+:([\w+/=]+)`)
+	scramVerifier = regexp.MustCompile(`SCRAM-SHA-256\$(\d{1,6}):([\w+/=]+)\$[\w+/=]+:([\w+/=]+)`)
+	// The groups are the role's name and the hash, as recipes/postgres/server.sql prints them.
+	md5Verifier    = regexp.MustCompile(`MD5\$([0-9a-f]+)\$([0-9a-f]{32})`)
+	verifier       = regexp.MustCompile(scramVerifier.String() + "|" + md5Verifier.String())
 	passwordClause = regexp.MustCompile(`(?i)password\s*(E?)'((?:[^']|'')*)'`)
 	quote          = regexp.MustCompile(`'|\$\w*\$`)
 )
@@ -23,7 +28,7 @@ var (
 // recentMax bounds the cost of a verifier whose password was never sent. Each text takes a millisecond.
 const recentMax = 32
 
-// Passwords finds the password behind a SCRAM verifier among the texts that clients have sent.
+// Passwords finds the password behind a SCRAM or MD5 verifier among the texts that clients have sent.
 type Passwords struct {
 	// Unknown counts the verifiers for which it has found none.
 	Unknown int
@@ -90,17 +95,34 @@ func (p *Passwords) WithoutSalts(dump []byte) []byte {
 }
 
 func (p *Passwords) replacementOf(text string) string {
-	parts := verifier.FindStringSubmatch(text)
-	iterations, _ := strconv.Atoi(parts[1])
-	salt, _ := base64.StdEncoding.DecodeString(parts[2])
 	for _, password := range slices.Backward(slices.Concat(p.recent, p.declared)) {
-		salted, _ := pbkdf2.Key(sha256.New, password, salt, iterations, sha256.Size)
-		serverKey := hmac.New(sha256.New, salted)
-		serverKey.Write([]byte("Server Key"))
-		if base64.StdEncoding.EncodeToString(serverKey.Sum(nil)) == parts[3] {
-			return fmt.Sprintf("sha256:%.6x", sha256.Sum256([]byte(password)))
+		if verifies(text, password) {
+			return digestOf(password)
 		}
 	}
 	p.Unknown++
+	if md5Verifier.MatchString(text) { // its salt is constant, so it still shows a change
+		return digestOf(text)
+	}
 	return "set"
+}
+
+// digestOf has the prefix by which try/results/environment.cc redacts the digits.
+func digestOf(password string) string {
+	return fmt.Sprintf("password-digest:%.6x", sha256.Sum256([]byte(password)))
+}
+
+// verifies takes a match of verifier.
+func verifies(text, password string) bool {
+	if parts := md5Verifier.FindStringSubmatch(text); parts != nil {
+		role, _ := hex.DecodeString(parts[1])
+		return fmt.Sprintf("%x", md5.Sum(append([]byte(password), role...))) == parts[2]
+	}
+	parts := scramVerifier.FindStringSubmatch(text)
+	iterations, _ := strconv.Atoi(parts[1])
+	salt, _ := base64.StdEncoding.DecodeString(parts[2])
+	salted, _ := pbkdf2.Key(sha256.New, password, salt, iterations, sha256.Size)
+	serverKey := hmac.New(sha256.New, salted)
+	serverKey.Write([]byte("Server Key"))
+	return base64.StdEncoding.EncodeToString(serverKey.Sum(nil)) == parts[3]
 }

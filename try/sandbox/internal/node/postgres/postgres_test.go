@@ -48,7 +48,7 @@ func TestTLSIsNeededOnlyUntilAClientGoesOnWithoutIt(t *testing.T) {
 func TestAVerifierBecomesTheDigestOfThePasswordThatWasSent(t *testing.T) {
 	// PostgreSQL 15 has stored this for the password "pw".
 	const stored = "SCRAM-SHA-256$4096:enFtwZh95APzXzJ5PSk2oQ==$HtVptHMHrwb1E2/2ocuYjUGkIynmONacycXCBrNRAJs=:QoRBRXorF/WFPV7u9/YqrD7AvtN+CKg/YF+zkK/6aXQ="
-	const digest = "sha256:30c952fab122"
+	const digest = "password-digest:30c952fab122"
 	for request, want := range map[string]string{
 		string(message("Q", "ALTER USER a PASSWORD 'pw'")):                 digest,
 		string(message("Q", "SELECT add_user('a', $$pw$$)")):               digest,
@@ -60,5 +60,14 @@ func TestAVerifierBecomesTheDigestOfThePasswordThatWasSent(t *testing.T) {
 		if got := string(traffic.WithoutSalts([]byte(stored))); got != want || (traffic.Unknown > 0) != (want == "set") {
 			t.Errorf("after %q: got %s with %d unknown, want %s", request, got, traffic.Unknown, want)
 		}
+	}
+}
+
+func TestAnMD5HashBecomesTheSameDigest(t *testing.T) {
+	const stored, want = "MD5$61$07ba8a9247a0f91e025d8036a28c3b56", "password-digest:30c952fab122"
+	traffic := &Traffic{}
+	logIn(traffic).Request(message("Q", "ALTER USER a PASSWORD 'pw'"))
+	if got := string(traffic.WithoutSalts([]byte(stored))); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
