@@ -180,6 +180,13 @@ class TestAdvice:
         assert re.search("warning: .*missing TLS", stopgap(0, "try", "gives_advice", {}))
         assert "keeps logging" in stopgap(3, "check", "gives_advice", {}, "forever")
 
+    def test_an_error_counts_if_a_call_may_have_failed(self, stopgap):
+        settings = {"rest-api": REST_API, "hosts": ["api.example.com"]}
+        assert "PATCH /users/ann got the status 404" in stopgap(
+            3, "check", "gives_advice", settings, "updates")
+        assert "has repeatedly logged" in stopgap(
+            3, "check", "gives_advice", {"dependency": f"exec {PROGRAM} server"})
+
     def test_a_step_finds_a_kind_whose_singular_name_differs(self, stopgap, directory):
         crd = (CASES / "objects/crd.yaml").read_text().replace("singular: app", "singular: other")
         (directory / "crd.yaml").write_text(crd)

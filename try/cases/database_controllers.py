@@ -140,6 +140,9 @@ def reconcile(app):
 
 def gives_advice(app):
     """Logs an error in each reconcile, also after its last write."""
+    if "updates" in WORDS:
+        call("PUT", "/users/bob", {"age": 1}, server="api.example.com:8000")
+        call("PATCH", "/users/ann", {"age": 1}, ignore=404, server="api.example.com:8000")
     set_status(app, conditions=[{"type": "Ready", "status": "True"}])
     for _ in range(3):
         print('{"level":"error","msg":"missing TLS"}', flush=True)

@@ -175,8 +175,13 @@ void SetHealth(const RunRecord& without_faults, Session& session, Reference& ref
   std::erase_if(reference.success.unproven, [&](const Unproven& one) {
     return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
   });
-  if (has_converged && reference.success.IsProven())
+  // The sandbox cannot tell whether a call to a dependency has failed.
+  if (has_converged && reference.success.IsProven() && session.campaign().dependency().empty())
     ExcuseStoppedErrors(without_faults.observations, health);
+  if (!session.campaign().images().empty()) {
+    for (std::string& warning : health.warnings)
+      warning += "; the responses of real containers were not checked for errors";
+  }
   for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem, health);
   reference.health = std::move(health);
 }

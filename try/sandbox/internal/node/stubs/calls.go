@@ -24,7 +24,9 @@ func (c call) String() string { return c.method + " " + proxy.PathPattern(c.path
 
 // noteStatus leaves out the statuses by which a client learns whether an item exists.
 func (c calls) noteStatus(x *lockstep.Exchange, code int) {
-	if code >= http.StatusBadRequest && code != http.StatusNotFound && code != http.StatusConflict {
+	isAbsent := code == http.StatusNotFound && (!proxy.IsMutating(x) || x.Method == http.MethodDelete)
+	isPresent := code == http.StatusConflict && x.Method == http.MethodPost
+	if code >= http.StatusBadRequest && !isAbsent && !isPresent {
 		c.failed[fmt.Sprintf("%v got the status %d", call{x.Method, x.URL.Path}, code)] = true
 	}
 }
