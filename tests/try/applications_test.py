@@ -39,7 +39,9 @@ def stopgap(try_program, directory):
 class TestDependency:
     def test_keeps_its_data_without_a_dump(self, stopgap):
         settings = {"dependency": f"exec {PROGRAM} server"}
-        assert "dependency is not compared" in stopgap(0, "try", "needs_its_data", settings)
+        output = stopgap(0, "try", "needs_its_data", settings)
+        assert "dependency is not compared" in output
+        assert "no crash is placed between two calls" in output
         stopgap(1, "try", "needs_its_data", settings | {"dependency-restore": "true"})
 
     def test_an_exit_during_a_run_is_an_error(self, stopgap):
@@ -80,6 +82,7 @@ class TestPostgres:
                                   team int UNIQUE REFERENCES teams)
             """))
         assert "WARNING" not in output
+        assert "only crashes interrupt calls to PostgreSQL" in output
 
     @pytest.mark.parametrize("first", [
         "SELECT", pytest.param("SET synchronous_commit = off", marks=pytest.mark.nightly)])
@@ -139,6 +142,11 @@ class TestRestApi:
         assert "Extra external entry app/api./users." in output
         assert f"POST Host {host} /users" in output
         assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")
+
+    def test_a_write_with_a_fixed_answer_is_named_as_unchecked(self, stopgap):
+        api = REST_API | {"answers": {"/**": {"status": "ok"}}}
+        assert "only `at-most-once` finds its repetition" in stopgap(
+            0, "check", "adds_user", {"rest-api": api, "hosts": ["api.example.com"]})
 
     def test_check_lists_the_calls_without_an_answer(self, stopgap):
         assert "could not answer GET /health: " in stopgap(

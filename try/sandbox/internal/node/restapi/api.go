@@ -40,6 +40,7 @@ type Response struct {
 	Body        []byte
 	Location    string // the path of the item that a POST has created
 
+	IsFixed        bool   // it is one of RestApi.answers
 	MayHaveChanged bool   // the result of Save
 	Problem        string // why the settings are not enough for this call; empty if they are
 	// EmptyList is the path of a list without items, if the answer rests on that. The real API may have no list there.
@@ -122,7 +123,9 @@ func (a *API) Serve(q Request) Response {
 	settings, wildcards := a.formOf(c)
 	for _, fixed := range a.answers {
 		if fixed.matches(c.method, c.path) || fixed.matches(q.Method, c.path) {
-			return responseWith(cmp.Or(int(settings.GetStatus()), http.StatusOK), fixed.body)
+			response := responseWith(cmp.Or(int(settings.GetStatus()), http.StatusOK), fixed.body)
+			response.IsFixed = true
+			return response
 		}
 	}
 	if fields, isObject := c.body.(object); isObject && settings.Request != nil && fields[settings.GetRequest()] != nil {

@@ -16,6 +16,8 @@ type calls struct {
 	failed     map[string]bool // sentences
 	unanswered map[call]string // with the reason
 	emptyLists map[call]string // see restapi.Response.EmptyList
+
+	hasFixedWrite bool // a mutating call has had one of RestApi.answers
 }
 
 type call struct{ method, path string }
@@ -57,7 +59,10 @@ func (r *Run) Describe(all *protocol.Observations, isReference bool) {
 		}
 	}
 	note(s.rest != nil, "imitated by `rest-api`, which stores what it is sent; the real API may behave otherwise")
-	note(d.setting == postgresTitle, "real PostgreSQL; times and columns that a sequence fills are not compared")
+	note(d.setting == postgresTitle, "real PostgreSQL; not compared: times, sequence numbers, extensions' tables, large objects, some catalog fields")
+	note(d.command != "", "only crashes interrupt calls to "+d.title()+"; none is rejected or lost, and `at-most-once` sees none")
+	note(d.command != "" && !s.watchesCommits, "no crash is placed between two calls to the dependency")
+	note(r.calls.hasFixedWrite, "a write with a fixed answer stores nothing, so only `at-most-once` finds its repetition")
 	note(d.command != "" && d.dumpCommand == "", "the state of the dependency is not compared, because there is no `dependency-dump`")
 	note(d.traffic.Unknown > d.initialPasswords, "a role's password is not compared, because only its salted hash was seen")
 	isShipped := s.rest != nil || d.setting == postgresTitle

@@ -30,6 +30,14 @@ type dependency struct {
 // repeating the history.
 func (d *dependency) keepsRunning() bool { return d.command != "" && d.restoreCommand == "" }
 
+// title names the dependency within a sentence.
+func (d *dependency) title() string {
+	if d.setting == postgresTitle {
+		return postgresTitle
+	}
+	return "the dependency"
+}
+
 // dumpFailure prefers the exit of the server, which is the cause.
 func (d *dependency) dumpFailure(err error) error {
 	if d.setting == postgresTitle {
