@@ -58,6 +58,7 @@ type Connection struct {
 	transaction hash.Hash // of the requests since the login, or the end of the last transaction
 	isLoggedIn  bool
 	hasExecuted bool // since the server was last ready
+	hasCommit   bool // likewise
 	command     string
 }
 
@@ -108,15 +109,19 @@ func (c *Connection) Response(data []byte) (o Outcome) {
 		case commandComplete:
 			c.hasExecuted = true
 			c.command = strings.TrimRight(string(body), "\x00 0123456789")
+			c.hasCommit = c.hasCommit || c.command == "COMMIT"
 		case errorResponse: // a procedure may commit, and then fail
 			c.hasExecuted = true
 			o.Errors = append(o.Errors, errorText(body))
 		case readyForQuery:
+			if c.hasCommit && string(body) != idle { // the later commands have had no effect yet
+				c.command = "COMMIT"
+			}
 			if c.hasExecuted {
 				o.MayHaveCommitted, o.Command = true, c.command
 				o.Transaction += string(c.startup) + string(c.transaction.Sum(nil))
 			}
-			c.hasExecuted, c.command = false, ""
+			c.hasExecuted, c.hasCommit, c.command = false, false, ""
 			if string(body) == idle && o.MayHaveCommitted || !c.isLoggedIn {
 				c.transaction.Reset()
 			}

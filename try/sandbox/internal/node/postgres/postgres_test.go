@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/binary"
+	"slices"
 	"testing"
 )
 
@@ -30,6 +31,13 @@ func TestACommitIsKnownByItsWholeTransaction(t *testing.T) {
 	first, same, other := commit("a"), commit("a"), commit("b")
 	if !first.MayHaveCommitted || first.Command != "COMMIT" || first.Transaction != same.Transaction || first.Transaction == other.Transaction {
 		t.Errorf("got %+v, %+v and %+v, want commits of which only the first two are equal", first, same, other)
+	}
+}
+
+func TestAnUncommittedCommandDoesNotNameTheCommitBeforeIt(t *testing.T) {
+	response := slices.Concat(message("C", "COMMIT\x00"), message("C", "BEGIN\x00"), message("Z", "T"))
+	if got := logIn(&Traffic{}).Response(response).Command; got != "COMMIT" {
+		t.Errorf("got %s, want COMMIT", got)
 	}
 }
 
