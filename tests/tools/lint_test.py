@@ -115,7 +115,8 @@ class TestNames:
     def test_enumerators_match_the_name_table(self):
         for written, expected in (("kCupFilled", []), ("kFilledCup", ["enumerators_are_names"]),
                                   ("kCupFilled,\n  kMore", ["enumerators_are_names"])):
-            header = ("// Writes.\n#ifndef MODEL_CATALOG_WRITES_H_\n#define MODEL_CATALOG_WRITES_H_\n"
+            header = ("// Writes.\n#ifndef MODEL_CATALOG_WRITES_H_\n"
+                      "#define MODEL_CATALOG_WRITES_H_\n"
                       f"enum class Write : int {{\n  {written},\n}};\n#endif\n")
             broken = self.broken(self.CHAPTER, ("model/catalog/writes.h", header))
             assert broken == expected, written

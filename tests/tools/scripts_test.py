@@ -31,7 +31,7 @@ class TestComponent:
             assert host.run_script("tools/setup/component", name).out == os.path.join(
                 host.clone, ".stopgap/default", file)
         assert [re.findall(r"//\S+", call) for call in host.calls("bazel")] == [
-            ["//gate/cli:stopgap-gate"], ["//cli/try:stopgap-try", "//try/tracer:tracer"],
+            ["//gate/cli:stopgap-gate"], ["//try/cli:stopgap-try", "//try/tracer:tracer"],
             ["//cli/live:stopgap-live"]]
 
     def test_kubernetes_is_installed_once(self, host):

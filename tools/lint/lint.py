@@ -39,7 +39,7 @@ ALLOWED_INCLUDES = {
     "cli/fuzz": ("engine", "model", "reports", "try"),
     "gate/cli": ("cli", "gate", "reports", "engine"),
     "cli/live": ("cli", "gate/cli", "operator/conformance"),
-    "cli/try": ("cli", "try", "reports", "engine"),
+    "try/cli": ("cli", "try", "reports", "engine"),
 }
 # The code that the gate's results depend on, which must be deterministic and silent.
 SIMULATION = ("engine", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
@@ -282,13 +282,18 @@ def checks_are_independent(files):
 
 
 def tests_are_built(files):
-    """Every test and benchmark is listed in its directory's BUILD.bazel."""
+    """Every test and benchmark is listed in its package's BUILD.bazel."""
     builds = {os.path.dirname(f.path): "\n".join(f.lines)
               for f in files if f.name == "BUILD.bazel"}
     for file in files:
         match = re.match(r"(.*)(_test|_benchmark)\.cc$", file.name)
         if match:
-            build = builds.get(os.path.dirname(file.path), "")
+            package = max((one for one in builds if _within(file.path, (one,))), default="")
+            build = builds.get(package, "")
+            if f'"**/*{match.group(2)}.cc"' in build:
+                continue
+            if package != os.path.dirname(file.path):
+                build = ""
             stem = match.group(1)
             # A list comprehension may mention only the stem.
             spellings = (file.name, file.name[:-len(".cc")], stem, f"*{match.group(2)}.cc")

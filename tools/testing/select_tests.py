@@ -10,7 +10,7 @@ TIERS = ("quick", "full", "nightly")
 # so that the last ones are short.
 AREAS = {
     "operator": ("//operator", "//cli/live", "tests/operator"),
-    "try": ("//try", "//cli/try", "tests/try"),
+    "try": ("//try", "tests/try"),
     "gate": (),
     "tools": ("tests/tools",),
 }

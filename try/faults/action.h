@@ -85,7 +85,7 @@ struct FaultAction {
   // controller never makes.
   bool edits_children = false;
   // The cluster fails, and not the controller. The run is judged by its health, and need not equal
-  // the reference run. See try/oracles/recovery.h.
+  // the reference run. See try/oracles/checks/recovery.h.
   bool fails_cluster = false;
   // A running Pod of the application stops. One bug usually shows after several such actions.
   bool stops_pod = false;

@@ -7,14 +7,14 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "base/check.h"
-#include "try/oracles/availability.h"
-#include "try/oracles/effects.h"
+#include "try/oracles/checks/availability.h"
+#include "try/oracles/checks/effects.h"
+#include "try/oracles/checks/progress.h"
+#include "try/oracles/checks/recovery.h"
+#include "try/oracles/checks/roles.h"
+#include "try/oracles/checks/state.h"
+#include "try/oracles/experiments/learn.h"
 #include "try/oracles/json.h"
-#include "try/oracles/learn.h"
-#include "try/oracles/progress.h"
-#include "try/oracles/recovery.h"
-#include "try/oracles/roles.h"
-#include "try/oracles/state.h"
 
 namespace try_ {
 namespace {

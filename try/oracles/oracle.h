@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "try/oracles/bookkeeping.h"
-#include "try/oracles/permitted.h"
-#include "try/oracles/rules.h"
+#include "try/oracles/experiments/bookkeeping.h"
+#include "try/oracles/experiments/permitted.h"
+#include "try/oracles/rules/rules.h"
 
 namespace try_ {
 

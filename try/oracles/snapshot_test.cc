@@ -12,7 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "try/oracles/state.h"
+#include "try/oracles/checks/state.h"
 #include "try/state/text.h"
 #include "try/testing/fake_facts.h"
 

@@ -14,7 +14,7 @@
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "try/oracles/unreachable.h"
+#include "try/oracles/reference/unreachable.h"
 #include "try/results/inner_values.h"
 #include "try/results/result.h"
 #include "try/results/schedule_file.h"

@@ -20,7 +20,7 @@
 #include "google/protobuf/text_format.h"
 #include "google/protobuf/util/field_mask_util.h"
 #include "try/config/campaign.h"
-#include "try/oracles/rules.h"
+#include "try/oracles/rules/rules.h"
 #include "try/search/schedule.h"
 
 namespace try_ {

@@ -13,7 +13,7 @@
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "try/oracles/problem.h"
+#include "try/oracles/reference/problem.h"
 #include "try/results/missing_features.h"
 #include "try/results/schedule_file.h"
 #include "try/results/verdict.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "try/oracles/difference.h"
-#include "try/oracles/injected_fault.h"
+#include "try/oracles/rules/injected_fault.h"
 #include "try/search/harm.h"
 #include "try/search/root.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "try/oracles/readiness.h"
+#include "try/oracles/reference/readiness.h"
 #include "try/state/entries.h"
 #include "try/state/mask.h"
 #include "try/state/text.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "try/oracles/injected_fault.h"
+#include "try/oracles/rules/injected_fault.h"
 #include "try/state/snapshot.h"
 
 namespace try_ {

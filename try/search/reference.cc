@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "try/faults/selection.h"
-#include "try/oracles/learn.h"
-#include "try/oracles/outcome.h"
-#include "try/oracles/state.h"
+#include "try/oracles/checks/state.h"
+#include "try/oracles/experiments/learn.h"
+#include "try/oracles/reference/outcome.h"
 #include "try/search/cut.h"
 #include "try/state/targets.h"
 

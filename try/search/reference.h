@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "try/oracles/health.h"
 #include "try/oracles/oracle.h"
-#include "try/oracles/success.h"
+#include "try/oracles/reference/health.h"
+#include "try/oracles/reference/success.h"
 #include "try/search/session.h"
 
 namespace try_ {

@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "try/faults/action.h"
-#include "try/oracles/state.h"
+#include "try/oracles/checks/state.h"
 #include "try/search/harm.h"
 #include "try/state/entries.h"
 #include "try/state/targets.h"

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
-#include "try/oracles/rules.h"
+#include "try/oracles/rules/rules.h"
 
 namespace try_ {
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
-#include "try/oracles/errors.h"
-#include "try/oracles/readiness.h"
+#include "try/oracles/reference/errors.h"
+#include "try/oracles/reference/readiness.h"
 
 namespace try_ {
 namespace {

@@ -2996,7 +2996,7 @@ func (x *Answer) GetHasWorkLeft() bool {
 	return false
 }
 
-// The facts from which try/oracles/health.h decides whether the controller did its work in a run.
+// The facts from which try/oracles/reference/health.h decides whether the controller did its work in a run.
 // Lists are in a reproducible order.
 type Observations struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3318,7 +3318,7 @@ func (x *Unreachable) GetIsListed() bool {
 	return false
 }
 
-// What a fault of the cluster has done in a run. See try/oracles/recovery.h.
+// What a fault of the cluster has done in a run. See try/oracles/checks/recovery.h.
 type Impact struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Writes  uint32                 `protobuf:"varint,1,opt,name=writes,proto3" json:"writes,omitempty"`                 // The number of WriteRecords that precede it.

@@ -6,7 +6,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// These methods gather the facts for try/oracles/availability.h.
+// These methods gather the facts for try/oracles/checks/availability.h.
 
 // disruptedBy returns the value of WriteRecord.disrupted for the write that the journal has observed.
 func (r *run) disruptedBy(w *protocol.WriteRecord) (groups []*protocol.PodGroup) {

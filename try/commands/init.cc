@@ -1,0 +1,406 @@
+#include "try/commands/init.h"
+
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/command.h"
+#include "base/files.h"
+#include "base/interruption.h"
+#include "base/status_macros.h"
+#include "reports/render/colour.h"
+#include "reports/result.h"
+#include "try/commands/question.h"
+#include "try/commands/tester.h"
+#include "try/config/edit.h"
+#include "try/init/program.h"
+#include "try/init/samples.h"
+#include "try/results/diagnosis.h"
+#include "try/results/evidence.h"
+#include "try/state/targets.h"
+
+namespace try_ {
+namespace {
+
+using config::kDefaultFile;
+using config::Program;
+using config::Sample;
+using config::Survey;
+using config::Words;
+using config::YamlScalar;
+
+constexpr size_t kBundlesMax = 3;
+
+// A program or a sample that the user can choose.
+struct Choice {
+  Words words;
+  std::string remark = {};
+};
+
+// A question, and the argument of `init` that answers it.
+struct Question {
+  const char* subject;  // "sample".
+  Words InitOptions::* argument;
+  const char* placeholder;  // Of that argument.
+  std::vector<Choice> choices = {};
+};
+
+std::string CommandLineOf(const InitOptions& options) {
+  Words words = {"init"};
+  if (options.force) words.emplace_back("--force");
+  if (options.no_check) words.emplace_back("--no-check");
+  if (options.allow_host_network) words.emplace_back("--allow-host-network");
+  absl::c_copy(options.samples, std::back_inserter(words));
+  if (!options.command.empty()) words.emplace_back("--");
+  absl::c_copy(options.command, std::back_inserter(words));
+  return absl::StrCat(base::Program(), " ", base::ShellCommand(words));
+}
+
+// On a terminal the choices have numbers. Otherwise each is the command that selects it.
+void ListChoices(const Question& question, InitOptions options) {
+  constexpr size_t kListedMax = 15;
+  const std::vector<Choice>& all = question.choices;
+  std::string text = absl::StrCat("Found ", reports::Plural(all.size(), question.subject),
+                                  all.empty() ? ".\n" : ":\n");
+  for (size_t at = 0; at < std::min(all.size(), kListedMax); ++at) {
+    options.*question.argument = all[at].words;
+    const std::string line =
+        CanAsk() ? absl::StrFormat("%2d  %s", at + 1, base::ShellCommand(all[at].words))
+                 : CommandLineOf(options);
+    absl::StrAppend(&text, "  ", line, all[at].remark.empty() ? "" : "  # ", all[at].remark, "\n");
+  }
+  if (all.size() > kListedMax) absl::StrAppend(&text, "  and ", all.size() - kListedMax, " more\n");
+  std::fputs(reports::Printable(text).c_str(), stderr);
+}
+
+// Returns the only choice or the user's, or no words if there is no answer.
+Words Choose(const Question& question, const InitOptions& options) {
+  if (question.choices.size() == 1) return question.choices[0].words;
+  ListChoices(question, options);
+  while (true) {
+    const std::string answer = AskForLine(
+        absl::StrCat("Which ", question.subject, " is to be tested? [",
+                     question.choices.empty() ? "" : "NUMBER or ", question.placeholder, "]"));
+    size_t number = 0;
+    if (!absl::SimpleAtoi(answer, &number)) return absl::StrSplit(answer, ' ', absl::SkipEmpty());
+    if (number >= 1 && number <= question.choices.size()) return question.choices[number - 1].words;
+  }
+}
+
+Question ProgramQuestion(const config::Repository& files, const Survey& survey) {
+  Question question = {"program", &InitOptions::command, "COMMAND"};
+  for (const Words& command : config::FindCommands(files, survey.container))
+    question.choices.push_back({command});
+  return question;
+}
+
+Question SampleQuestion(const config::Repository& files, const Survey& survey) {
+  constexpr size_t kRejectedMax = 3;
+  Question question = {"sample", &InitOptions::samples, "FILE..."};
+  std::vector<std::string> rejected;
+  for (const Sample& sample : config::FindSamples(files, survey, rejected)) {
+    const std::string lack = sample.missing.empty() ? "" : "; no file has " + sample.missing[0];
+    question.choices.push_back({{sample.file}, sample.kind() + lack});
+  }
+  for (size_t at = 0; at < std::min(rejected.size(), kRejectedMax); ++at)
+    base::Warn("skipped " + rejected[at]);
+  if (rejected.size() > kRejectedMax)
+    base::Warn("skipped " + reports::Plural(rejected.size() - kRejectedMax, "more file"));
+  return question;
+}
+
+// Returns `options` with a command and samples.
+absl::StatusOr<InitOptions> WithChoices(InitOptions options, const config::Repository& files,
+                                        const Survey& survey) {
+  const InitOptions given = options;
+  if (options.command.empty()) options.command = Choose(ProgramQuestion(files, survey), given);
+  if (options.samples.empty()) options.samples = Choose(SampleQuestion(files, survey), given);
+  if (!options.command.empty() && !options.samples.empty()) return options;
+  if (options.command.empty()) options.command = {"COMMAND"};
+  if (options.samples.empty()) options.samples = {"SAMPLE..."};
+  return base::UsageError("nothing was written; name what to test: ", CommandLineOf(options));
+}
+
+std::string FlowList(const auto& items) {
+  const auto format = [](std::string* out, const std::string& one) { *out += YamlScalar(one); };
+  return absl::StrCat("[", absl::StrJoin(items, ", ", format), "]");
+}
+
+std::string ProcessesText(const Program& program, const Survey& survey) {
+  const auto& [build, process, doubts] = program;
+  std::string text;
+  for (const std::string& doubt : doubts) absl::StrAppend(&text, "# Uncertain: ", doubt, ".\n");
+  if (!build.empty()) absl::StrAppend(&text, "build: ", YamlScalar(build), "\n");
+  absl::StrAppend(&text, "processes:\n  - command: ", FlowList(process.command()), "\n");
+  if (process.has_args())
+    absl::StrAppend(&text, "    args: ", FlowList(process.args().words()), "\n");
+  if (!process.env().empty()) absl::StrAppend(&text, "    env: ", FlowList(process.env()), "\n");
+  if (process.has_working_dir())
+    absl::StrAppend(&text, "    working-dir: ", YamlScalar(process.working_dir()), "\n");
+  if (!process.files().empty())
+    absl::StrAppend(&text, "    files: ", FlowList(process.files()), "\n");
+  for (size_t i = 0; survey.deployments.size() > 1 && i < survey.deployments.size(); ++i) {
+    absl::StrAppend(&text, i == 0 ? "    " : "  # - command: [PROGRAM]\n  #   ", "deployment: ",
+                    YamlScalar(config::TextAt(survey.deployments[i], {"metadata", "name"})), "\n");
+  }
+  return text;
+}
+
+std::string InstallText(const Survey& survey) {
+  std::string text;
+  if (survey.tool.empty()) {
+    text +=
+        "# Uncertain: no usable install bundle was found, so the controller gets no flags or "
+        "RBAC.\n";
+  } else {
+    const std::string source = YamlScalar(survey.source);
+    absl::StrAppend(&text, "install:\n  ", survey.tool, ": ",
+                    survey.tool == "manifests" ? "[" + source + "]" : source, "\n");
+  }
+  if (!survey.name_space.empty() && survey.name_space != "default")
+    absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
+  if (!survey.crds.empty()) absl::StrAppend(&text, "crds: [", YamlScalar(survey.crds), "]\n");
+  return text;
+}
+
+// The reference run of the workload.
+struct Attempt {
+  std::string problem = "not tried";  // Empty if the run has none. It may have several lines.
+  bool has_started = true;            // False if the controller would fail with any sample.
+  bool has_opened = true;             // Whether the sandbox has accepted the bundle and the sample.
+
+  // These are empty if the run shows success. The first two also are if it has a problem.
+  std::vector<std::string> unproven = {};      // See MissingEvidence.
+  std::vector<std::string> expectations = {};  // To confirm. Only on a terminal.
+  std::string stub = {};                       // Names a stub that it may lack, and why.
+
+  bool Works() const { return problem.empty() && unproven.empty(); }
+};
+
+// Returns the value of Attempt::stub for a run that does not show success.
+std::string MissingStubOf(const RunRecord& run, const Snapshot& end, const Output& output) {
+  if (!run.observations.unreachable().empty()) {
+    const protocol::Unreachable& call = run.observations.unreachable(0);
+    return absl::StrCat(output.SettingsFor(call), ", because ", output.TextOfUnreachable(call));
+  }
+  if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
+    return "`exec-stub`, because the controller runs commands in Pods";
+  const auto has_run_to_its_end = [](const auto& entry) {
+    const Object& object = *entry.second;
+    const bool is_waiting = object.kind == "Job" ? object.Text("status.succeeded").empty()
+                                                 : object.Text("status.phase") == "Pending";
+    return object.is_one_off && !is_waiting;
+  };
+  if (absl::c_any_of(end.objects, has_run_to_its_end))
+    return "`pod-stub`, because the controller starts a Job or a Pod that ends without output";
+  return "";
+}
+
+// Returns the first line of `text`, with only printable ASCII, which is valid in any YAML comment.
+std::string CommentText(const std::string& text) {
+  std::string line = OneLine(text.substr(0, text.find('\n')));
+  std::erase_if(line, [](char c) { return !absl::ascii_isprint(c); });
+  return line;
+}
+
+std::string FileText(const Program& program, const Survey& survey, const Sample& sample,
+                     const Attempt& attempt) {
+  std::string doubts;
+  if (!attempt.problem.empty()) {
+    absl::StrAppend(&doubts,
+                    "  # Uncertain: this sample is not verified: ", CommentText(attempt.problem),
+                    "\n");
+  } else if (!attempt.unproven.empty()) {
+    doubts +=
+        "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
+  }
+  if (!attempt.stub.empty())
+    absl::StrAppend(&doubts, "  # Uncertain: it may need ", CommentText(attempt.stub), ".\n");
+  return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
+                      ProcessesText(program, survey), InstallText(survey), "workloads:\n", doubts,
+                      config::WorkloadText(sample, survey));
+}
+
+// Fills `attempt` from the first reference run.
+void Examine(Session& session, const Output& output, Attempt& attempt) {
+  const Reference reference = ProbeReference(session);
+  const absl::Status& status = reference.status;
+  ClearProgress();
+  attempt.problem = output.ProblemOf(reference);
+  if (!status.ok()) output.WarnAtLength(std::string(status.message()));
+  output.WarnOfFailedCalls(reference);
+  const RunRecord* run = reference.run;
+  if (run == nullptr || run->end == RunRecord::End::kError) return;
+  const bool has_written = absl::c_any_of(run->writes, [](const WriteRecord& write) {
+    return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
+  });
+  const bool lacks_server = !run->observations.unreachable().empty();  // No bundle provides it.
+  attempt.has_started = has_written || lacks_server || run->end == RunRecord::End::kConverged;
+  if (status.ok()) attempt.unproven = output.MissingEvidenceOf(reference);
+  PrintDiagnosis(reference, session.snapshots(), output, /*has_worked=*/attempt.Works());
+  if (!attempt.Works())
+    attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot), output);
+  if (!attempt.unproven.empty() && CanAsk())
+    attempt.expectations = ExpectationsToConfirm(reference, session, output);
+}
+
+// `text` is the project file. Its program must be built.
+Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOptions& init) {
+  base::Warn("trying " + sample.file);
+  Attempt attempt;
+  const auto probe = [&](Session& session,
+                         const Output& output) -> absl::StatusOr<reports::Result> {
+    Examine(session, output, attempt);
+    return reports::Result();
+  };
+  const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
+  Tester tester(options);
+  const auto test = [&]() -> absl::StatusOr<reports::Result> {
+    ASSIGN_OR_RETURN(config::File file, config::ParseFile(text, kDefaultFile));
+    file.campaign.clear_build();
+    RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+    return tester.UseSandbox(tester.project().workloads()[0], probe);
+  };
+  if (const absl::StatusOr<reports::Result> result = test(); !result.ok()) {
+    attempt.problem = std::string(result.status().message());
+    attempt.has_started = false;
+    base::Warn(attempt.problem);
+  } else if (!result->headline().empty()) {  // The sandbox has not opened, and that is printed.
+    attempt.problem = result->headline();
+    attempt.has_opened = false;
+    const auto is_named = [&](const std::string& file) {
+      return absl::StrContains(attempt.problem, file);
+    };
+    attempt.has_started = is_named(sample.file) || absl::c_any_of(sample.needs, is_named);
+  }
+  return attempt;
+}
+
+// Prints the state of a sample without evidence. Returns whether the user says that it is success.
+bool AskForConfirmation(const Attempt& attempt) {
+  base::Warn(reports::kNoEvidence);
+  for (const std::string& line : attempt.unproven) std::fprintf(stderr, "  %s\n", line.c_str());
+  return !attempt.expectations.empty() && Ask("Is that success?");
+}
+
+struct ProjectFile {
+  std::string text;
+  bool works = false;
+  bool lacks_only_evidence = false;
+};
+
+absl::StatusOr<ProjectFile> FileOf(const Program& program, const Survey& survey,
+                                   const Sample& sample, Attempt attempt) {
+  const bool is_confirmed = !attempt.unproven.empty() && AskForConfirmation(attempt);
+  if (is_confirmed) {
+    attempt.unproven.clear();
+    attempt.stub.clear();
+  }
+  ProjectFile file = {.text = FileText(program, survey, sample, attempt),
+                      .works = attempt.Works(),
+                      .lacks_only_evidence = !attempt.unproven.empty()};
+  if (is_confirmed) {
+    ASSIGN_OR_RETURN(file.text,
+                     config::WithExpectations(file.text, kDefaultFile, sample.workload_name(),
+                                              attempt.expectations));
+  }
+  return file;
+}
+
+// Returns whether the program is ready to run.
+bool Build(const Program& program) {
+  if (program.build.empty()) return true;
+  base::Warn("building: " + program.build);
+  return config::RunShell(program.build);
+}
+
+// If the controller does not even start, the bundle may be left over from scaffolding, so it tries
+// others. If none can be installed, it tries the CRDs alone. If all fail, it keeps the first.
+absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey survey,
+                                     const std::string& scratch, const InitOptions& options) {
+  std::optional<ProjectFile> first;
+  std::string dropped;  // Comments.
+  bool has_installed_one = false;
+  for (size_t tried = 1;; ++tried) {
+    ASSIGN_OR_RETURN(const Sample sample, config::ReadSample(options.samples, files, survey));
+    const Program program = config::ProgramFor(options.command, files, survey.container);
+    if (options.no_check) return FileOf(program, survey, sample, {});
+    if (tried == 1 && !Build(program))
+      return FileOf(program, survey, sample, {.problem = "the build failed"});
+    const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
+    const Attempt attempt = RunAttempt(FileText(program, survey, sample, {}), sample, options);
+    ASSIGN_OR_RETURN(ProjectFile file, FileOf(program, survey, sample, attempt));
+    file.text += dropped;
+    if (!first) first = file;
+    if (attempt.has_started) return file;
+    if (survey.tool.empty() || *interrupted != 0) break;
+    absl::StrAppend(&dropped, "# Dropped the bundle ", survey.source, ": ",
+                    CommentText(attempt.problem), "\n");
+    has_installed_one |= attempt.has_opened;
+    survey = config::SurveyRepository(files, scratch,
+                                      /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
+    if (!survey.tool.empty()) {
+      base::Warn("trying the bundle " + survey.source);
+    } else if (!has_installed_one && !survey.crds.empty()) {
+      base::Warn("trying without a bundle, with the CRDs of " + survey.crds);
+    } else {
+      break;
+    }
+  }
+  return *first;
+}
+
+std::string NextStepAfter(const ProjectFile& file) {
+  if (file.works)
+    return absl::StrCat("Next, run: ", base::Program(), " try --max-runs ", kPullRequestRuns);
+  const std::string check = absl::StrCat(base::Program(), " check");
+  return absl::StrCat(
+      file.lacks_only_evidence ? "If the sample's state is success, run: " + check + " --confirm"
+                               : "It is not verified. Review it, and run: " + check,
+      "\nFor another sample, or to add the files that this one needs: ", base::Program(),
+      " init --force SAMPLE...");
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunInit(const InitOptions& options) {
+  if (options.schema || options.reference) {
+    std::fputs((options.schema ? config::JsonSchema() : config::ReferencePage()).c_str(), stdout);
+    return base::kExitOk;
+  }
+  if (std::error_code error; !options.force && std::filesystem::exists(kDefaultFile, error))
+    return base::UsageError(kDefaultFile, " exists; pass --force to replace it");
+  const bool lacks_program =
+      !options.command.empty() &&
+      (options.command[0].empty() || absl::StrContains(options.command[0], '='));
+  if (lacks_program)
+    return base::UsageError("expected a program after --, got \"", options.command[0], "\"");
+  RETURN_IF_ERROR(base::CheckWritableFile(kDefaultFile));
+  const base::TempDirectory scratch;
+  if (scratch.name().empty())
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  const config::Repository files = config::ReadRepository();
+  const Survey survey = config::SurveyRepository(files, scratch.name(), /*skipped=*/0);
+  for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
+  if (survey.tool.empty() && survey.crds.empty()) {
+    return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
+                            "operator's repository, after generating its manifests");
+  }
+  ASSIGN_OR_RETURN(const InitOptions chosen, WithChoices(options, files, survey));
+  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, scratch.name(), chosen));
+  RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());
+  RETURN_IF_ERROR(base::WriteFile(kDefaultFile, file.text));
+  std::printf("%s\nWrote %s. %s\n", file.text.c_str(), kDefaultFile, NextStepAfter(file).c_str());
+  return file.works || options.no_check ? base::kExitOk : base::kExitIncomplete;
+}
+
+}  // namespace try_

@@ -1,0 +1,44 @@
+// Finds the custom resources in a repository, and turns one into the workload of `stopgap init`.
+
+#ifndef TRY_INIT_SAMPLES_H_
+#define TRY_INIT_SAMPLES_H_
+
+#include <string>
+#include <vector>
+
+#include "try/init/survey.h"
+
+namespace try_::config {
+
+struct Sample {
+  std::string file;
+  // The object under test: the file's first custom resource that no other one in the file refers
+  // to. Without a custom resource, it is the first object that is no Namespace.
+  Yaml object;
+  std::vector<std::string> needs = {};    // Other files, with the objects that it refers to.
+  std::vector<std::string> missing = {};  // The names of such objects that no file or bundle has.
+
+  std::string kind() const { return TextAt(object, {"kind"}); }
+  std::string workload_name() const;
+};
+
+// Returns the samples that fit the CRDs, with the kinds in turn. Those of tests count only if there
+// is no other. Appends "FILE: REASON" to `rejected` for each example that does not fit.
+std::vector<Sample> FindSamples(const Repository& files, const Survey& survey,
+                                std::vector<std::string>& rejected);
+
+// Returns the sample of the first of `paths` that has a custom resource. It needs the other paths.
+// Errors: InvalidArgument if a file is unreadable, or has an object without a kind or a name.
+absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const Repository& files,
+                                  const Survey& survey);
+
+// Returns an entry of `workloads` that creates the sample, scales it if its CRD has a scale
+// subresource, deletes it and creates it again.
+//
+// See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers" (OSDI 2022),
+// whose bugs mostly need one of these sequences.
+std::string WorkloadText(const Sample& sample, const Survey& survey);
+
+}  // namespace try_::config
+
+#endif  // TRY_INIT_SAMPLES_H_

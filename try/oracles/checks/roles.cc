@@ -1,0 +1,81 @@
+#include "try/oracles/checks/roles.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_replace.h"
+#include "try/oracles/checks/succession.h"
+#include "try/state/mask.h"
+
+namespace try_ {
+namespace {
+
+using PathsAndValues = std::multiset<std::pair<std::string, std::string>>;
+
+// A Pod that no longer exists keeps its name, so a stale reference to it remains a difference.
+std::map<std::string, std::string> PlaceholdersForPodsIn(const Snapshot& state) {
+  std::map<std::string, std::string> placeholders;
+  for (const auto& [subject, object] : state.objects) {
+    if (subject.kind == "Pod") placeholders[subject.name] = "<Pod>";
+  }
+  return placeholders;
+}
+
+PathsAndValues AnonymousFields(const Snapshot& state, const Subject& stem,
+                               const std::string& within) {
+  const auto placeholders = PlaceholdersForPodsIn(state);
+  PathsAndValues all;
+  for (const auto& [subject, object] : state.objects) {
+    if (object->stem != stem) continue;
+    for (const auto& [named_path, value] : object->fields) {
+      const std::string path = absl::StrReplaceAll(named_path, placeholders);
+      if (IsWithin(path, within)) all.emplace(path, absl::StrReplaceAll(value.text, placeholders));
+    }
+  }
+  return all;
+}
+
+}  // namespace
+
+bool HasMoved(const Difference& difference, const Snapshot& expected, const Snapshot& found) {
+  using enum CheckKind;
+  if (!difference.stem) return false;
+  const auto agree_within = [&](const std::string& path) {
+    const PathsAndValues wanted = AnonymousFields(expected, *difference.stem, path);
+    return !wanted.empty() && wanted == AnonymousFields(found, *difference.stem, path);
+  };
+  if (difference.kind == kMissing || difference.kind == kExtra) {
+    return agree_within("spec") && AnonymousFields(expected, *difference.stem, "metadata.labels") ==
+                                       AnonymousFields(found, *difference.stem, "metadata.labels");
+  }
+  if (difference.kind != kField && difference.kind != kOrder) return false;
+  auto placeholders = PlaceholdersForPodsIn(expected);
+  placeholders.merge(PlaceholdersForPodsIn(found));
+  return agree_within(absl::StrReplaceAll(difference.field, placeholders));
+}
+
+bool HasCounterpart(const Object& object, const std::string& path, const Snapshot& state,
+                    const Snapshot& other) {
+  auto placeholders = PlaceholdersForPodsIn(state);
+  placeholders.merge(PlaceholdersForPodsIn(other));
+  const auto has_field = [&](const Object& member, const Fields::value_type& wanted) {
+    const auto are_alike = [&](const std::string& text, const std::string& of_member) {
+      return DifferOnlyInNames(absl::StrReplaceAll(text, placeholders), object.family.name,
+                               absl::StrReplaceAll(of_member, placeholders), member.family.name);
+    };
+    return absl::c_any_of(member.fields, [&](const auto& field) {
+      return are_alike(wanted.first, field.first) &&
+             are_alike(wanted.second.text, field.second.text);
+    });
+  };
+  return absl::c_any_of(other.objects, [&](const auto& entry) {
+    return LineageOf(*entry.second) == LineageOf(object) &&
+           absl::c_all_of(object.fields, [&](const auto& field) {
+             return !IsWithin(field.first, path) || has_field(*entry.second, field);
+           });
+  });
+}
+
+}  // namespace try_

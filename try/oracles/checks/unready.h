@@ -1,0 +1,33 @@
+// Checks what a controller does while a fault keeps Pods unready. The state after their recovery
+// does not show that.
+// See: "Unready Pods" in docs/internals/try-oracles.md
+#ifndef TRY_ORACLES_CHECKS_UNREADY_H_
+#define TRY_ORACLES_CHECKS_UNREADY_H_
+
+#include "try/oracles/checks/pod_history.h"
+#include "try/oracles/trace.h"
+
+namespace try_ {
+
+// In these functions, `run` has the fault, `usual` is the reference run, and `step` is its stage
+// for the fault's step.
+
+// Returns a kDisruption for each stop of a healthy Pod that leaves fewer of a victim's peers ready
+// than the reference run ever has in that step.
+Differences CheckHealthyPodsStay(const PodHistory& run, const PodHistory& usual, const Stage& step);
+
+// Returns a kStuckRollout for each victim that the reference run replaces, and that is still there
+// at the end of the fault. The cluster must have been idle then.
+Differences CheckVictimsAreReplaced(const PodHistory& run, const Stage& step);
+
+// Returns a kEarlySuccess for each sample that has gained its evidence of success in this step,
+// although a Pod that the step starts or replaces is still unready.
+Differences CheckSuccessWaits(const PodHistory& run, const Stage& step);
+
+// Returns whether a field of a sample's status is a part of its evidence of success in `view`.
+bool IsEvidence(const std::string& path, const protocol::ObjectView& sample,
+                const protocol::ClusterView& view);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_CHECKS_UNREADY_H_

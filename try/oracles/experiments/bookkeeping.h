@@ -1,0 +1,95 @@
+// Tells a value that records the controller's history from a wrong result. Each test needs both a
+// certain form of the difference and an experiment. None looks at a name; the rules say in which
+// parts of an object the outcome counts.
+// See: docs/internals/try-oracles.md#records-of-history
+
+#ifndef TRY_ORACLES_EXPERIMENTS_BOOKKEEPING_H_
+#define TRY_ORACLES_EXPERIMENTS_BOOKKEEPING_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "try/oracles/experiments/permitted.h"
+#include "try/oracles/experiments/reading.h"
+
+namespace try_ {
+
+// A converged stage of a history, and all of its differences from the reference run.
+struct Comparison {
+  const History& history;
+  const Stage& stage;
+  const Stage& expected;
+  const Differences& differences;
+};
+
+// Returns the field that `one` is about or, for an item without a key, the whole list.
+Place PlaceOf(const Difference& one, const Differences& all);
+
+class Bookkeeping {
+ public:
+  // Returns the errors of an experiment. Those that Qualifier::kCumulative would excuse have it.
+  using Judge = absl::FunctionRef<Differences(const History&)>;
+
+  // `reference` is the whole reference run. The other arguments must outlive this object.
+  Bookkeeping(Segment reference, Alternatives& alternatives, SnapshotStore& snapshots)
+      : reference_{std::move(reference)}, alternatives_(alternatives), snapshots_(snapshots) {}
+
+  // Sets the runs from the initial snapshot in which watches lag, and nothing else goes wrong.
+  void set_lagging_runs(std::vector<RunRequest> runs) { lagging_runs_ = std::move(runs); }
+
+  // Sets the controller's writes in the reference run that a fault can hit, in order.
+  void set_targets(std::vector<WriteTarget> targets) { targets_ = std::move(targets); }
+
+  // These test `one` of `compared.differences`. They execute runs only if it has the right form.
+
+  // Whether it counts or lists the states that the controller has seen.
+  bool IsRevision(const Difference& one, const Comparison& compared);
+  // Whether it is another order of the same words, which changes with the entropy.
+  bool IsReordered(const Difference& one, const Comparison& compared);
+  // Whether each repetition of a fault moves it on, and does no other harm, or it describes the
+  // last failure.
+  bool IsCumulative(const Difference& one, const Comparison& compared, Judge judge);
+
+ private:
+  enum class Trend : uint8_t { kSteady, kMovesOn, kHarmful };
+  // Returns the history with one more fault, or nothing if that does not converge.
+  using Repeat = absl::FunctionRef<std::optional<History>(const History&)>;
+
+  // The place that a series of experiments is about, at the convergence point after `step`.
+  struct Probe {
+    Place place;
+    int64_t step;
+    Judge judge;
+  };
+
+  bool IsVersion(const Difference& one, const Comparison& compared);
+  bool IsCopyOfVersion(const Difference& one, const Comparison& compared);
+  bool IsLog(const Place& place, const Comparison& compared);
+  bool IsLastSighting(const Place& place, const Comparison& compared);
+  std::vector<History> CoarserRuns(const Place& place, const Comparison& compared);
+
+  bool MovesOn(const Difference& one, const Comparison& compared, Judge judge);
+  bool IsLastFailure(const Place& place, const Comparison& compared);
+  std::vector<RunRequest> Rejections(const History& history, int64_t step) const;
+  Trend AfterIdleRestarts(const Probe& probe, const History& history);
+  Trend AfterRejections(const Probe& probe, const History& history);
+  Trend AfterOwnFault(const Probe& probe, const History& history);
+  Trend Follow(const Probe& probe, const History& first, Repeat repeat, int repetitions);
+
+  const Object* ObjectAt(const History& history, int64_t step, const Place& place);
+  bool IsHealthy(const History& history) const;
+
+  const History reference_;
+  Alternatives& alternatives_;
+  SnapshotStore& snapshots_;
+  std::vector<RunRequest> lagging_runs_;
+  std::vector<WriteTarget> targets_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_EXPERIMENTS_BOOKKEEPING_H_

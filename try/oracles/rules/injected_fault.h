@@ -1,0 +1,41 @@
+// The facts about a fault of a history that rules can match (config::FaultMatch).
+
+#ifndef TRY_ORACLES_RULES_INJECTED_FAULT_H_
+#define TRY_ORACLES_RULES_INJECTED_FAULT_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "try/config/campaign.pb.h"
+#include "try/faults/actions.h"
+#include "try/state/subject.h"
+
+namespace try_ {
+
+struct InjectedFault {
+  // Its trigger has a write only if the fault is about that write. A crash or a shutdown has the
+  // last write before it that no built-in controller has made.
+  Fault fault;
+  bool is_upgrade = false;  // The crash is that of the old version.
+  // The name of the last workload step that precedes it or that it applies; see
+  // config::StepNamesOf.
+  std::string in_step = {};
+  std::string sets = {};  // The first word that its write sets in a status: "status.phase=Copying".
+};
+using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
+
+// Returns whether one of `faults` fits `match`, and those right after it fit its `then`.
+bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
+
+// Returns the reason why no fault can fit `match`, if its keys exclude each other.
+std::optional<std::string> ContradictionIn(const config::FaultMatch& match);
+
+// Returns the match for the faults that count as the same trigger. It has the step, because the
+// same write in another step may come from other code. It omits the occurrence, which can depend on
+// a race. All rejections of a write count as one, and a shutdown counts as a crash.
+config::FaultMatch MatchFor(const InjectedFault& injected);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_RULES_INJECTED_FAULT_H_

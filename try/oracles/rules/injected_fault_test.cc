@@ -1,0 +1,125 @@
+#include "try/oracles/rules/injected_fault.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "try/config/campaign.h"
+#include "try/config/edit.h"
+#include "try/config/file.h"
+#include "try/state/targets.h"
+
+namespace try_ {
+namespace {
+
+bool Fits(const std::string& match, const InjectedFaults& faults) {
+  const std::string file = "rules: [{match: {fault: [" + match + "]}, action: warn, reason: r}]";
+  return HasMatch(config::ParseFile(file, "").value().campaign.rules(0).match().fault(0), faults);
+}
+
+InjectedFault RejectedStatusWrite() {
+  WriteTarget write;
+  write.set_verb("update");
+  write.set_kind("Task");
+  write.set_namespace_("default");
+  write.set_name("a");
+  write.set_subresource("status");
+  write.set_occurrence(3);
+  Fault fault = kRejectedWrite.At(BeforeWrite(write));
+  fault.set_code(429);
+  return {.fault = fault, .in_step = "apply a.yaml", .sets = "status.phase=Copying"};
+}
+
+TEST(InjectedFaultTest, EachKeyNarrowsAMatch) {
+  const InjectedFaults faults = {RejectedStatusWrite()};
+  const auto fits = [&](const std::string& keys) {
+    return Fits("{kind: [crash, rejected-write], " + keys + "}", faults);
+  };
+  for (const char* keys :
+       {"object: Task", "object: Task */a", "verb: update, subresource: status", "by: controller",
+        "sets: status.phase=Copy*", "in-step: apply a.yaml", "occurrence: 3", "code: 429"})
+    EXPECT_TRUE(fits(keys)) << keys;
+  for (const char* keys :
+       {"object: Job", "object: Task */b", "verb: patch, subresource: status", "verb: update",
+        "by: user", "sets: status.phase=Copied", "in-step: initial", "occurrence: 1", "code: 500",
+        "at: idle", "then: {kind: [crash]}"})
+    EXPECT_FALSE(fits(keys)) << keys;
+  EXPECT_FALSE(Fits("{kind: [crash]}", faults));
+}
+
+TEST(InjectedFaultTest, AMisspelledVerbIsInvalid) {
+  const std::string file = "rules: [{match: {fault: [{kind: [crash], verb: craete}]}}]";
+  EXPECT_NE(config::ParseFile(file, "").status().message().find("verb: expected one of create"),
+            std::string::npos);
+}
+
+TEST(InjectedFaultTest, AStepIsNamedByItsContent) {
+  const std::string file = absl::StrCat(
+      "steps: [delete: A/a, expect: x, patch: {object: A/a, merge: {b: 1}}, delete: A/a, ",
+      "patch: {object: A/a, merge: {b: ", std::string(60, 'c'), "}}]");
+  EXPECT_THAT(
+      config::StepNamesOf(config::ParseFile(file, "").value().campaign),
+      testing::ElementsAre("initial", "delete A/a", R"(patch A/a {"b":1})", "delete A/a (2)",
+                           testing::MatchesRegex("patch A/a [0-9a-f]{8}")));
+}
+
+TEST(InjectedFaultTest, AVerbAloneIsNoWriteOfTheUser) {
+  WriteTarget write;
+  write.set_by(WriteRecord::USER);
+  write.set_verb("delete");
+  const InjectedFaults faults = {{kCrash.At(AfterWrite(write))}};
+  EXPECT_FALSE(Fits("{kind: [crash], verb: delete}", faults));
+  EXPECT_TRUE(Fits("{kind: [crash], verb: delete, by: user}", faults));
+}
+
+TEST(InjectedFaultTest, AShutdownIsAlsoACrashButAnUpgradeIsNot) {
+  const InjectedFault crash = {kCrash.At(AtStart())}, shutdown = {kShutdown.At(AtStart())};
+  EXPECT_TRUE(Fits("{kind: [crash]}", {shutdown}));
+  EXPECT_TRUE(Fits("{kind: [shutdown]}", {shutdown}));
+  EXPECT_FALSE(Fits("{kind: [shutdown, upgrade]}", {crash}));
+  EXPECT_FALSE(Fits("{kind: [crash]}", {{.fault = crash.fault, .is_upgrade = true}}));
+}
+
+TEST(InjectedFaultTest, ThenNamesTheVeryNextFault) {
+  const InjectedFault idle = {kCrash.At(AfterConvergence(0))};
+  const InjectedFault stale = {kStaleState.At(AtStart())}, race = {RaceWith(1)};
+  const std::string match = "{kind: [crash], at: idle, then: {kind: [stale-state]}}";
+  EXPECT_TRUE(Fits(match, {race, idle, stale, race}));
+  EXPECT_FALSE(Fits(match, {idle, race, stale}));
+  EXPECT_FALSE(Fits(match, {stale, idle}));
+}
+
+TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
+  config::Match match;
+  *match.add_fault() = MatchFor(RejectedStatusWrite());
+  EXPECT_EQ(config::MatchText(match),
+            "{fault: [{kind: [rejected-write], verb: update, object: Task default/a, "
+            "subresource: status, sets: status.phase=Copying, in-step: apply a.yaml}]}");
+}
+
+TEST(InjectedFaultTest, AFamilyMatchesItsMembers) {
+  EXPECT_TRUE(Fits("{kind: [api]}", {RejectedStatusWrite()}));
+  EXPECT_FALSE(Fits("{kind: [watches]}", {RejectedStatusWrite()}));
+}
+
+TEST(WriteLabelTest, NamesTheDeletionOfACollection) {
+  WriteTarget write;
+  write.set_verb("delete");
+  write.set_kind("Pod");
+  write.set_namespace_("shop");
+  EXPECT_THAT(LabelOf(write), testing::StartsWith("delete each matching Pod in shop"));
+}
+
+TEST(WriteLabelTest, CallsAnEvictionAnEviction) {
+  WriteTarget write;
+  write.set_verb("create");
+  write.set_kind("Pod");
+  write.set_name("db-0");
+  write.set_subresource("eviction");
+  EXPECT_THAT(LabelOf(write), testing::StartsWith("evict Pod db-0"));
+}
+
+}  // namespace
+}  // namespace try_
