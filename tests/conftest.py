@@ -118,8 +118,9 @@ def shared_sandbox(sandbox, sandbox_pool):
 
 @pytest.fixture(scope="session")
 def compiled_cases():
-    """Otherwise each start of a controller in try/cases compiles all of them."""
-    subprocess.run(["/usr/bin/python3", "-m", "compileall", "-q", TREE / "try/cases"], check=True)
+    """Otherwise each start of a controller in tests/controllers compiles all of them."""
+    subprocess.run(["/usr/bin/python3", "-m", "compileall", "-q", TREE / "tests/controllers"],
+                   check=True)
 
 
 @pytest.fixture(scope="session")

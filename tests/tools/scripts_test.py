@@ -182,7 +182,7 @@ class TestStopgap:
         host.write("clone/schedules/found.schedule", "")
         host.write("clone/report.json", "")
         host.write("clone/tests/gate/new_test.py", "")
-        host.write("clone/try/cases/__pycache__/table.pyc", "")
+        host.write("clone/tests/controllers/__pycache__/table.pyc", "")
         host.run_script("stopgap")
         assert len(host.calls("bazel")) == 1
 

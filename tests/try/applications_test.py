@@ -12,7 +12,7 @@ from support.programs import Program
 
 pytestmark = pytest.mark.usefixtures("shared_sandbox", "compiled_cases")
 
-CASES = TREE / "try/cases"
+CASES = TREE / "tests/controllers"
 PROGRAM = f"{table.PYTHON} database_controllers.py"
 REST_API = {"port": 8000, "answers": {"GET /health": {"status": "ok"}}}
 

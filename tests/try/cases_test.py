@@ -1,4 +1,4 @@
-"""Runs `stopgap try` on the cases in try/cases/table.py and checks each verdict and its cause.
+"""Runs `stopgap try` on the cases in tests/controllers/table.py and checks their verdicts.
 
 `./tools/test NAME` runs one case, and prints its report.
 """
@@ -20,7 +20,7 @@ pytestmark = [
     pytest.mark.usefixtures("shared_sandbox", "compiled_cases"),
     pytest.mark.installs("kubernetes")]
 
-CASES = TREE / "try/cases"
+CASES = TREE / "tests/controllers"
 # The two forms of a controller make the same requests until a fault. They run in one worker, whose
 # sandbox then remembers the responses.
 each_case = pytest.mark.parametrize("case", [

@@ -1,4 +1,4 @@
-"""Runs `stopgap try` on a controller for each client library in examples/clients.
+"""Runs `stopgap try` on a controller for each client library in tests/clients.
 
 With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
 bug, it gets KUBECONFIG, and must pass. The first campaign runs without root, so all users must be
@@ -28,7 +28,7 @@ TOOLCHAINS = STATE / "toolchains/bin"
 def build(client, *command):
     """Runs `command` in a copy of the client's sources, and returns the copy's directory."""
     directory = STATE / "clients" / client
-    shutil.copytree(TREE / "examples/clients" / client, directory, dirs_exist_ok=True)
+    shutil.copytree(TREE / "tests/clients" / client, directory, dirs_exist_ok=True)
     environment = dict(os.environ, PATH=f"{TOOLCHAINS}:{os.environ['PATH']}",
                        CARGO_HOME=str(STATE / "clients/cargo"))
     subprocess.run(command, cwd=directory, env=environment, check=True)
@@ -78,7 +78,7 @@ def campaigns(try_program, directory):
 
 def test_controller_runtime(campaigns):
     built = build("controller-runtime", TREE / "tools/go", "-C", EXAMPLES, "build",
-                  f"-modfile={TREE}/examples/clients/controller-runtime/go.mod",
+                  f"-modfile={TREE}/tests/clients/controller-runtime/go.mod",
                   "-o", STATE / "clients/controller-runtime/controllers")
     campaigns.check(["sh", "-c", 'exec "$0" random-name ${WITH_BUG:+--with-bug}',
                      built / "controllers"],
@@ -94,7 +94,7 @@ def test_old_client_go_and_fsnotify(campaigns):
 def test_kopf(campaigns):
     campaigns.check(["env", f"PYTHONPATH={STATE}/kopf", "/usr/bin/python3", "-m", "kopf", "run",
                      "--standalone", "--all-namespaces",
-                     TREE / "examples/clients/kopf/controller.py"],
+                     TREE / "tests/clients/kopf/controller.py"],
                     "Missing Service default/backup", "StatefulSet: object.spec.replicas == 1")
 
 

@@ -74,7 +74,7 @@ spec: {policyName: senders, validationActions: [Deny]}
 @pytest.fixture
 def stopgap(sandbox, try_program, directory):
     """Returns a function that runs a command, checks its exit code and returns its output."""
-    shutil.copytree(TREE / "try/cases", directory, dirs_exist_ok=True)
+    shutil.copytree(TREE / "tests/controllers", directory, dirs_exist_ok=True)
     (directory / "runner.py").write_text(CONTROLLER)
     (directory / "policy.yaml").write_text(POLICY)
 

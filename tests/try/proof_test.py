@@ -12,7 +12,7 @@ from support import TREE
 
 pytestmark = pytest.mark.usefixtures("shared_sandbox", "compiled_cases")
 
-CASES = TREE / "try/cases"
+CASES = TREE / "tests/controllers"
 
 APP = "objects/app.yaml"
 APPLICATION = {**table.APP, "apply": [APP, *table.APP["apply"]]}
