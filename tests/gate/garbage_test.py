@@ -4,7 +4,7 @@ import pytest
 
 
 @pytest.mark.installs("sandbox")
-@pytest.mark.go_package(path="try/sandbox/garbagetest")
+@pytest.mark.go_package(path="try/sandbox/conformance/garbagetest")
 def test_garbage_collector(namespaces, go_test, collect_garbage, monkeypatch):
     monkeypatch.setenv("COLLECT_GARBAGE", collect_garbage)
     go_test("-tags=garbage")

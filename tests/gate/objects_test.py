@@ -36,7 +36,7 @@ def run(command, lines=(), **options):
 
 def store_in_real_server(objects, *flags):
     """Returns each object as stored, or the Status of its rejection."""
-    return run([os.path.join(TREE, "tools/go"), "run", "./cmd/roundtrip", *flags],
+    return run([os.path.join(TREE, "tools/go"), "run", "./conformance/roundtrip", *flags],
                map(json.dumps, objects), cwd=os.path.join(TREE, "try/sandbox"))
 
 

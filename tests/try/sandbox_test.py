@@ -9,7 +9,7 @@ from support import TREE, go
 pytestmark = [pytest.mark.quick, pytest.mark.installs("sandbox")]
 
 # These have a build tag, because they need programs of other areas, whose tests run them.
-TAGGED = {go.MODULE / "garbagetest", go.MODULE / "managertest"}
+TAGGED = {go.MODULE / "conformance/garbagetest", go.MODULE / "conformance/managertest"}
 
 
 def packages():

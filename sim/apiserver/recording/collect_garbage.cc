@@ -1,4 +1,4 @@
-// Runs the simulated API server and its garbage collector for try/sandbox/garbagetest.
+// Runs the simulated API server and its garbage collector for try/sandbox/conformance/garbagetest.
 //
 // Each input line is an action, a kind and an object as JSON, separated by spaces. The test defines
 // the actions. The program takes the action, collects all garbage, and prints one JSON line with

@@ -52,7 +52,7 @@ func TestMain(m *testing.M) {
 		Tunnel: tunnel,
 	}))
 	defer server.Stop()
-	install("../../../operator/config")
+	install("../../../../operator/config")
 	managerAPI = apiservertest.Handler(server, "system:serviceaccount:ptah-system:ptah-operator")
 	check(server.Sync())
 	m.Run()

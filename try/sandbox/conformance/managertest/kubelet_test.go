@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-const example = "../../../operator/example"
+const example = "../../../../operator/example"
 
 // kubelet starts and ends Pods when a test says so. They execute $PTAH_RUNNER on PostgreSQL.
 type kubelet struct {
