@@ -2996,8 +2996,8 @@ func (x *Answer) GetHasWorkLeft() bool {
 	return false
 }
 
-// The facts from which try/oracles/reference/health.h decides whether the controller did its work in a run.
-// Lists are in a reproducible order.
+// The facts from which try/oracles/reference/health.h decides whether the controller did its work
+// in a run. Lists are in a reproducible order.
 type Observations struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Oldest first. There is one each time that nothing relevant has changed for the horizon, so a
