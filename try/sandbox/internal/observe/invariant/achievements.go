@@ -62,7 +62,7 @@ func (a *Achievements) Reached(state State) {
 func (a *Achievements) noteCreated(state State) {
 	for _, o := range state.Objects {
 		for _, one := range a.expectations {
-			if o.GetKind() == one.Kind && !a.given[NameOf(o)] {
+			if one.isAbout(o) && !a.given[NameOf(o)] {
 				a.everFalse[application{one, NameOf(o)}] = true
 			}
 		}
@@ -81,7 +81,7 @@ func (a *Achievements) noteViolators(state State) {
 // has(object.status)` is vacuous for every App but a.
 func (a *Achievements) VacuousUIDs(expectation *Invariant, state State) (uids []string) {
 	for _, o := range state.Objects {
-		if o.GetKind() == expectation.Kind && !a.everFalse[application{expectation, NameOf(o)}] {
+		if o.GetKind() == expectation.Kind && (!expectation.isAbout(o) || !a.everFalse[application{expectation, NameOf(o)}]) {
 			uids = append(uids, string(o.GetUID()))
 		}
 	}

@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -71,6 +72,9 @@ func resolve(kinds Kinds, key string, texts []string) ([]*Invariant, error) {
 		mapping, err := kinds.Named(one.Kind)
 		if err != nil {
 			return nil, protocol.InputErrorf("invalid %s %q: %v", key, one.Text, err)
+		}
+		if strings.Contains(one.Kind, ".") {
+			one.group = mapping.GroupVersionKind.Group
 		}
 		one.Kind = mapping.GroupVersionKind.Kind
 	}

@@ -21,9 +21,15 @@ import (
 type Invariant struct {
 	Text    string
 	Kind    string
+	group   string // of "KIND.GROUP: EXPRESSION"; empty for all groups
 	program cel.Program
 	env     *cel.Env
 	checked *cel.Ast
+}
+
+// isAbout reports whether an object is of the expression's kind.
+func (r *Invariant) isAbout(o *unstructured.Unstructured) bool {
+	return o.GetKind() == r.Kind && (r.group == "" || o.GroupVersionKind().Group == r.group)
 }
 
 // State holds the values of an expression's variables.
@@ -57,7 +63,7 @@ func (s State) bind(o *unstructured.Unstructured, variables map[string]any) map[
 	return variables
 }
 
-var kindPrefix = regexp.MustCompile(`(?s)^([A-Z]\w*):\s(.+)$`)
+var kindPrefix = regexp.MustCompile(`(?s)^([A-Z]\w*(?:\.[a-z0-9-]+)*):\s(.+)$`)
 
 // Compile compiles the values of key. It returns an input error for invalid or non-boolean CEL.
 func Compile(key string, texts []string) ([]*Invariant, error) {
@@ -110,7 +116,7 @@ func (r *Invariant) Check(s State) *protocol.InvariantResult {
 		return result
 	}
 	for _, o := range s.Objects {
-		if o.GetKind() != r.Kind {
+		if !r.isAbout(o) {
 			continue
 		}
 		if holds, reason := r.holds(s.bind(o, variables)); !holds {
@@ -127,7 +133,7 @@ func (r *Invariant) Check(s State) *protocol.InvariantResult {
 func (r *Invariant) Violators(s State) (violators []*unstructured.Unstructured) {
 	variables := s.variables()
 	for _, o := range s.Objects {
-		if o.GetKind() != r.Kind {
+		if !r.isAbout(o) {
 			continue
 		}
 		if holds, _ := r.holds(s.bind(o, variables)); !holds {
@@ -140,7 +146,7 @@ func (r *Invariant) Violators(s State) (violators []*unstructured.Unstructured) 
 // Require is like Check, but also fails if there is no object of the expression's kind.
 func (r *Invariant) Require(s State) *protocol.InvariantResult {
 	result := r.Check(s)
-	if r.Kind != "" && !slices.ContainsFunc(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == r.Kind }) {
+	if r.Kind != "" && !slices.ContainsFunc(s.Objects, r.isAbout) {
 		result.Holds, result.Error = false, "there is no "+r.Kind
 	}
 	return result
@@ -151,7 +157,7 @@ func (r *Invariant) Require(s State) *protocol.InvariantResult {
 func (r *Invariant) Selects(s State) bool {
 	return slices.ContainsFunc(s.Changes, func(c Change) bool {
 		o := cmp.Or(c.After, c.Before)
-		if r.Kind != "" && r.Kind != o.GetKind() {
+		if r.Kind != "" && !r.isAbout(o) {
 			return false
 		}
 		holds, problem := r.holds(s.bind(o, s.variables()))

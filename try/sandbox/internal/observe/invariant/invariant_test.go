@@ -3,7 +3,9 @@ package invariant
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 func objectOf(kind, phase string) *unstructured.Unstructured {
@@ -51,5 +53,32 @@ func TestTemplatesReplaceOnlyWholeStrings(t *testing.T) {
 	}
 	if _, err := NewTemplate([]byte(`{"a":"${cel: 1}"}`)); err == nil {
 		t.Error("a number must be an error")
+	}
+}
+
+type literalKinds struct{}
+
+func (literalKinds) Named(name string) (*meta.RESTMapping, error) {
+	return &meta.RESTMapping{GroupVersionKind: schema.ParseGroupKind(name).WithVersion("v1")}, nil
+}
+
+func TestAGroupSelectsAmongKindsWithOneName(t *testing.T) {
+	custom, builtIn := objectOf("Role", "a"), objectOf("Role", "b")
+	custom.SetAPIVersion("my-db.dev/v1")
+	builtIn.SetAPIVersion("rbac.authorization.k8s.io/v1")
+	state := State{Objects: []*unstructured.Unstructured{custom, builtIn}}
+	for text, want := range map[string]bool{
+		`Role.my-db.dev: object.phase == "a"`: true,
+		`Role.my-db.dev: object.phase == "b"`: false,
+		`Role.other.dev: true`:                false,
+		`Role: object.phase == "a"`:           false,
+	} {
+		all, err := resolve(literalKinds{}, "expect", []string{text})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := all[0].Require(state).Holds; got != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
+		}
 	}
 }

@@ -29,7 +29,7 @@ func (r *Invariant) violations(s State) (all []*protocol.InvariantResult) {
 		return all
 	}
 	for _, o := range s.Objects {
-		if o.GetKind() == r.Kind {
+		if r.isAbout(o) {
 			s.bind(o, variables)
 			check(NameOf(o))
 		}
