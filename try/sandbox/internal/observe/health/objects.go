@@ -20,15 +20,26 @@ import (
 // order. The hidden objects only supply further CRDs.
 func ViewsOf(objects, hidden []*unstructured.Unstructured, isGiven func(*unstructured.Unstructured) bool) (views []*protocol.ObjectView) {
 	obstacles := controllers.Obstacles(objects)
+	// An expectation about the kind of a sample also applies to a built-in kind with the same name.
+	isSampleKind := map[string]bool{}
+	for _, o := range objects {
+		if isCustom(o) && isGiven(o) {
+			isSampleKind[o.GetKind()] = true
+		}
+	}
 	for _, o := range objects {
 		view := viewOf(o, isGiven(o))
 		view.CannotHaveStatus = view.IsGiven && view.IsCustom && facts.CannotHaveStatus(o.GroupVersionKind(), slices.Concat(objects, hidden))
 		view.Obstacle = obstacles[o.GetUID()]
-		if view.IsCustom || view.IsGiven || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
+		if view.IsCustom || view.IsGiven || isSampleKind[view.Kind] || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
 			views = append(views, view)
 		}
 	}
 	return views
+}
+
+func isCustom(o *unstructured.Unstructured) bool {
+	return !scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group)
 }
 
 func viewOf(o *unstructured.Unstructured, isGiven bool) *protocol.ObjectView {
@@ -39,7 +50,7 @@ func viewOf(o *unstructured.Unstructured, isGiven bool) *protocol.ObjectView {
 		Kind:          o.GetKind(),
 		Namespace:     o.GetNamespace(),
 		Name:          o.GetName(),
-		IsCustom:      !scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group),
+		IsCustom:      isCustom(o),
 		OwnerUids:     uidsOf(o.GetOwnerReferences()),
 		Generation:    o.GetGeneration(),
 		IsTerminating: o.GetDeletionTimestamp() != nil,
