@@ -9,6 +9,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"stopgap.dev/sandbox/internal/host/lockstep"
 )
 
 func shop(t *testing.T) table {
@@ -116,5 +118,15 @@ func TestHTTPIsRecognizedInAnyNumberOfSegments(t *testing.T) {
 		if startOfLine.MatchString(text) || requestLine.MatchString(text) != want {
 			t.Errorf("%q is undecided or not recognized", text)
 		}
+	}
+}
+
+func TestAnAddressThatAcceptsALaterCallIsNoMiss(t *testing.T) {
+	late, absent := netip.MustParseAddrPort("10.96.0.5:80"), netip.MustParseAddrPort("10.96.0.5:81")
+	r := &Router{refusals: []netip.AddrPort{late, absent}}
+	r.Imitate = func(*lockstep.Conn, Target) {}
+	r.serve(nil, listenerKey{address: late})
+	if misses := r.Misses(nil, "shop"); len(misses) != 1 || misses[0].Port != 81 {
+		t.Errorf("got %v, want only port 81", misses)
 	}
 }

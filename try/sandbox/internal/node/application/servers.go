@@ -66,6 +66,7 @@ func (t table) addHosts(s Servers, ports []uint16) {
 
 // serve returns when the connection is over.
 func (r *Router) serve(client *lockstep.Conn, key listenerKey) {
+	r.forgetRefusal(key.address)
 	switch {
 	case r.isDependency(key.port):
 		if server, err := r.world.Dial(nil, netip.Addr{}, r.DependencyAt(key.port)); err == nil {

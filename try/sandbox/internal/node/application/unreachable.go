@@ -54,6 +54,12 @@ func (r *Router) refused() []netip.AddrPort {
 	return r.refusals
 }
 
+// forgetRefusal is for an address that has accepted a connection. It lacks no server; earlier calls came before
+// that was ready.
+func (r *Router) forgetRefusal(address netip.AddrPort) {
+	r.refusals = slices.DeleteFunc(r.refused(), func(refused netip.AddrPort) bool { return refused == address })
+}
+
 // Miss is a call that has reached no server.
 type Miss struct {
 	*protocol.Unreachable
