@@ -104,3 +104,18 @@ func TestSettingsDescribeOtherForms(t *testing.T) {
 		POST /user/a/remove -> 200 {"data":{"name":"a"}}
 		GET /lookup?login=a -> 404`)
 }
+
+func TestAPutDoesNotRecreateAnItemWithAGeneratedID(t *testing.T) {
+	converse(t, ``, strings.ReplaceAll(`
+		POST /users -> 201 {"id":"UUID"}
+		PUT /teams/a/members/UUID -> 201 {}
+		DELETE /users/UUID -> 204
+		PUT /users/UUID -> 404
+		PUT /users/624d78ca-b36d-415e-af55-d2e77b99bf63 -> 201 {}
+		PUT /users/1000001 -> 201 {}`, "UUID", "00000000-0000-4001-a000-0002c1533af4"))
+	converse(t, `generated: '{"id": "$number"}'`, `
+		POST /users -> 201 {"id":1000001}
+		DELETE /users/1000001 -> 204
+		PUT /users/1000001 -> 404
+		PUT /users/ann -> 201 {"id":1000002}`)
+}

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -256,6 +258,9 @@ func (s *store) put(c call, old any, isMember bool) result {
 		}
 		return s.write(c.path, c.body, http.StatusOK)
 	}
+	if s.isDeleted(path.Base(c.path)) {
+		return failure(http.StatusNotFound, "")
+	}
 	if isObject && isMember {
 		s.generate(fields)
 		if len(s.keys) > 0 && isUnset(fields, s.keys[0]) {
@@ -326,11 +331,41 @@ func (s *store) valueOf(text string) any {
 	switch text {
 	case "$uuid":
 		digits := fmt.Sprintf("%016x%016x", s.random(), s.random())
-		return fmt.Sprintf("%s-%s-4%s-a%s-%s", digits[:8], digits[8:12], digits[13:16], digits[17:20], digits[20:])
+		return withChecksum(fmt.Sprintf("%s-%s-4%s-a%s-%s", digits[:8], digits[8:12], digits[13:16], digits[17:20], digits[28:]))
 	case "$number":
 		return json.Number(fmt.Sprint(1_000_000 + s.random()%9_000_000))
 	case "$time":
 		return s.now().UTC().Format(time.RFC3339)
 	}
 	return text
+}
+
+// withChecksum appends the last eight digits of a UUID.
+func withChecksum(start string) string {
+	return fmt.Sprintf("%s%08x", start, crc32.ChecksumIEEE([]byte(start)))
+}
+
+var generatedNumber = regexp.MustCompile(`^[1-9]\d{6}$`)
+
+// isGenerated recognizes an ID from valueOf by its form. A saved list of such IDs would make equal states differ.
+func (s *store) isGenerated(id string) bool {
+	if generatedNumber.MatchString(id) {
+		return slices.ContainsFunc(s.keyFields(), func(key string) bool { return s.generated[key] == "$number" })
+	}
+	return len(id) > 8 && id == withChecksum(id[:len(id)-8])
+}
+
+// isDeleted reports whether an ID is a generated one that no item has. It searches all collections, because
+// a path such as /teams/a/members/ID refers to another.
+func (s *store) isDeleted(id string) bool {
+	if !s.isGenerated(id) {
+		return false
+	}
+	fields := slices.Concat(s.keyFields(), slices.Collect(maps.Keys(s.generated)))
+	for collection := range s.items {
+		if slices.ContainsFunc(fields, func(field string) bool { return s.find(collection, field, id) != "" }) {
+			return false
+		}
+	}
+	return true
 }
