@@ -119,3 +119,11 @@ func TestAPutDoesNotRecreateAnItemWithAGeneratedID(t *testing.T) {
 		PUT /users/1000001 -> 404
 		PUT /users/ann -> 201 {"id":1000002}`)
 }
+
+func TestALookupByAFieldThatIsNoKeyIsUnanswered(t *testing.T) {
+	converse(t, ``, `
+		POST /users {"id":"a","name":"ann"} -> 201 {"id":"a","name":"ann"}
+		GET /users/ann -> 404 unanswered
+		DELETE /users/ann -> 404 unanswered
+		GET /users/bob -> 404`)
+}

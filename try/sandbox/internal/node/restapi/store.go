@@ -179,9 +179,25 @@ func (s *store) serve(c call) result {
 	case c.method == http.MethodDelete && isCollection:
 		return s.deleteSelected(c)
 	case isMember:
-		return s.notingEmpty(path.Dir(c.path), failure(http.StatusNotFound, ""))
+		return s.notingEmpty(path.Dir(c.path), failure(http.StatusNotFound, s.missingKey(c.path)))
 	}
 	return failure(http.StatusNotFound, "nothing is stored there; describe it in `answers`, `collections` or `calls`")
+}
+
+// missingKey returns a problem if a path without an item would have one with a further key, or else "".
+func (s *store) missingKey(at string) string {
+	name, _ := url.PathUnescape(path.Base(at))
+	items := s.items[path.Dir(at)]
+	for _, id := range slices.Sorted(maps.Keys(items)) {
+		fields, _ := items[id].(object)
+		for _, field := range slices.Sorted(maps.Keys(fields)) {
+			if textAt(fields, field) == name {
+				keys := strings.Join(s.keyFields(), ", ")
+				return fmt.Sprintf("an item has that %s, which is no key; if it identifies the item, set `keys: [%s, %[1]s]`", field, keys)
+			}
+		}
+	}
+	return ""
 }
 
 func (s *store) notingEmpty(list string, r result) result {
