@@ -127,3 +127,13 @@ func TestALookupByAFieldThatIsNoKeyIsUnanswered(t *testing.T) {
 		DELETE /users/ann -> 404 unanswered
 		GET /users/bob -> 404`)
 }
+
+func TestAPathLeadsToAnObjectWithinAnItem(t *testing.T) {
+	converse(t, ``, `
+		POST /jobs {"id":"a","config":{"x":1}} -> 201 {"config":{"x":1},"id":"a"}
+		PUT /jobs/a/config {"y":2} -> 200 {"y":2}
+		PATCH /jobs/a/config {"z":3} -> 200 {"y":2,"z":3}
+		GET /jobs/a/config -> 200 {"y":2,"z":3}
+		PUT /jobs/a/other {"x":1} -> 201 {"x":1}
+		GET /jobs/a -> 200 {"config":{"y":2,"z":3},"id":"a"}`)
+}

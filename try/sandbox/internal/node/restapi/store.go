@@ -164,6 +164,8 @@ func (s *store) serve(c call) result {
 		c.body = objectOf(c.query)
 	}
 	switch {
+	case s.addressesField(c):
+		return s.serveField(c)
 	case c.method == http.MethodPut && isCollection && s.isItem(c.body):
 		return failure(http.StatusNotImplemented, "the path is a list, but the body is an item; describe it in `calls` or `collections`")
 	case c.method == http.MethodPut:
@@ -230,6 +232,37 @@ func (s *store) serveItem(c call, item any) result {
 		return s.write(c.path, decode(changed), http.StatusOK)
 	}
 	return failure(http.StatusNotImplemented, "the method is unknown; describe it in `calls` or `answers`")
+}
+
+// addressesField reports whether a call reads or updates an object within an item, as at /connectors/a/config.
+// Items that are stored at or below the path take precedence.
+func (s *store) addressesField(c call) bool {
+	owner, _ := s.get(path.Dir(c.path)).(object)
+	_, isObject := owner[path.Base(c.path)].(object)
+	hasItems := s.get(c.path) != nil || len(s.items[c.path]) > 0
+	return isObject && !hasItems && slices.Contains([]string{http.MethodGet, http.MethodPut, http.MethodPatch}, c.method)
+}
+
+// serveField requires addressesField.
+func (s *store) serveField(c call) result {
+	owner, name := maps.Clone(s.get(path.Dir(c.path)).(object)), path.Base(c.path)
+	switch c.method {
+	case http.MethodGet:
+		return result{code: http.StatusOK, value: owner[name]}
+	case http.MethodPut:
+		owner[name] = c.body
+	case http.MethodPatch:
+		changed, err := patched(encode(owner[name]), c.body)
+		if err != nil {
+			return failure(http.StatusUnprocessableEntity, "the body is no JSON patch or merge patch for the field")
+		}
+		owner[name] = decode(changed)
+	}
+	r := s.write(path.Dir(c.path), owner, http.StatusOK)
+	if r.code == http.StatusOK {
+		r.value = owner[name]
+	}
+	return r
 }
 
 // patched applies a list as in RFC 6902, and an object as in RFC 7386.
