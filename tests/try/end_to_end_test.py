@@ -18,7 +18,9 @@ def stopgap(stopgap_program, try_program, directory):
 
 
 def test_the_buggy_example_fails_and_is_replayed(stopgap):
-    assert stopgap.assert_as_in_readme(1, "try --example").count("\n") <= 20
+    output = stopgap.assert_as_in_readme(1, "try --example")
+    assert output.count("\n") <= 20
+    assert "the faulted write" not in output  # It is the harmful one.
     assert "verdict: 1 bug; reproduced exactly" in stopgap.report(
         1, "replay schedules/latest/1.schedule --example=buggy")
     assert "1 saved finding is gone" in stopgap.report(

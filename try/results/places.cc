@@ -1,6 +1,9 @@
 #include "try/results/places.h"
 
 #include <filesystem>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "try/search/timeline.h"
@@ -32,15 +35,19 @@ bool IsShared(const protocol::Frame& frame, const std::vector<const RunRecord*>&
   return callers.size() > 1;
 }
 
+using ListedWrites = std::set<std::pair<std::string, std::string>>;  // Their lines and labels.
+
 void AddPlace(const char* role, const Segment& segment, size_t index, const SearchView& search,
-              reports::CauseReport& finding) {
+              ListedWrites& listed, reports::CauseReport& finding) {
   const WriteRecord& write = segment.record->writes[index];
   if (write.stack().empty()) return;
   const int own = OwnFrameOf(write, {search.reference.run, segment.record});
+  const std::string source = SourceOf(write.stack(own));
+  const std::string label = LabelWithChanges(segment, index, search.session.snapshots());
+  if (!listed.emplace(source, label).second) return;
   reports::PlaceReport& place = *finding.add_where();
-  place.set_what(absl::StrCat(role, " \"",
-                              LabelWithChanges(segment, index, search.session.snapshots()), "\""));
-  place.set_source(SourceOf(write.stack(own)));
+  place.set_what(absl::StrCat(role, " \"", label, "\""));
+  place.set_source(source);
   place.set_function(write.stack(own).function());
   for (int at = own + 1; at < write.stack_size(); ++at)
     place.add_callers(absl::StrCat(SourceOf(write.stack(at)), ", ", write.stack(at).function()));
@@ -79,13 +86,14 @@ void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseRep
     if (!harmful && other.severity == run.Leading().severity)
       harmful = HarmfulWriteOf(other, run.history, reference, snapshots);
   }
+  ListedWrites listed;
   if (harmful) {
     AddPlace(harmful->is_omitted ? "the missing write" : "the harmful write", *harmful->segment,
-             harmful->index, search, finding);
+             harmful->index, search, listed, finding);
   }
   for (const Segment& segment : run.history) {
     if (const std::optional<size_t> index = FaultedWriteIn(segment))
-      AddPlace("the faulted write", segment, *index, search, finding);
+      AddPlace("the faulted write", segment, *index, search, listed, finding);
   }
 }
 
