@@ -32,9 +32,10 @@ def test_a_planted_bug_is_found_and_replayed(stopgap):
 
 
 def test_the_first_hole_kills_a_migration_halfway(stopgap):
-    assert re.search(
-        r"(?s)half done.*removes its finalizer.*garbage collector.*known hole",
-        stopgap.report(1, f"replay {TREE}/docs/gate/killed-migration.schedule"))
+    run = stopgap.call("replay", f"{TREE}/docs/gate/killed-migration.schedule")
+    assert (run.returncode, run.stderr) == (1, "")
+    story = r"(?s)half done.*removes its finalizer.*garbage collector.*known hole"
+    assert re.search(story, run.stdout), run.stdout
 
 
 def test_bazel_runs_the_gate_in_the_callers_directory(gate_program, directory):
