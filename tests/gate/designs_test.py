@@ -190,4 +190,4 @@ def test_witness_explores_the_design(gate):
 def test_invalid_uses_of_the_flag_are_refused(gate):
     assert "execution" in gate.run(2, "gate", "--design", "oldest")
     gate.run(2, "gate", "--design", "older", "--exchange", "mark,create")
-    gate.run(2, "table", "--design", "older", "--write")
+    gate.run(2, "table", "--design", "older", "--check")
