@@ -256,6 +256,18 @@ void SetFirstSign(const std::string& message, std::vector<PlaceReport> places, C
   cause.mutable_where()->Assign(places.begin(), places.end());
 }
 
+// Adds the last write of the latest pass with a fault before step `sign`. The pass that went wrong
+// has usually misread what that write left behind.
+void AddWriteBeforeTheFault(const engine::Timeline& timeline, int sign, CauseReport& cause) {
+  for (int at = sign - 1; at >= 0; --at) {
+    const TimelineStep& step = timeline.steps(at);
+    if (step.faults().empty() || absl::c_none_of(step.events(), IsSignificant)) continue;
+    std::vector<PlaceReport> places(cause.where().begin(), cause.where().end());
+    AddPrecedingWrite(timeline, at + 1, places);
+    return cause.mutable_where()->Assign(places.begin(), places.end());
+  }
+}
+
 // One violation among those of all scenarios.
 struct Seen {
   int scenario = 0;
@@ -492,6 +504,7 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
     if (!places.empty() && !violation.after_restart())
       places.front().set_what(absl::StrCat("step ", sign->step, " ", places.front().what()));
     SetFirstSign(violation.text(), std::move(places), cause);
+    AddWriteBeforeTheFault(timeline, sign->step, cause);
   }
   return cause;
 }
