@@ -6,6 +6,7 @@ replayed. The nightly tier does so ten times, and with all runs.
 """
 
 import contextlib
+import difflib
 import re
 import subprocess
 import sys
@@ -33,6 +34,15 @@ def load():
             yield
         finally:
             process.kill()
+
+
+def assert_same_files(actual, expected):
+    """Both map names to texts. pytest would cut off the lines that differ."""
+    assert actual.keys() == expected.keys()
+    diffs = ["".join(list(difflib.unified_diff(
+        text.splitlines(True), actual[name].splitlines(True), f"expected {name}", "actual"))[:40])
+             for name, text in expected.items()]
+    assert not any(diffs), "".join(diffs)
 
 
 class Campaign:
@@ -64,10 +74,10 @@ class Campaign:
         first = self.reports(*campaign, "--parallel=1", env=shared_sandboxes.unshared())
         for _ in range(5 if self.is_whole else 1):
             with load():
-                assert self.reports(*campaign, "--parallel=2") == first
+                assert_same_files(self.reports(*campaign, "--parallel=2"), first)
             for number in (1, 2):
                 self.stopgap(*campaign, f"--shard={number}/2", f"--json={number}.json")
-            assert self.reports("merge", "1.json", "2.json") == first
+            assert_same_files(self.reports("merge", "1.json", "2.json"), first)
         replay = self.stopgap("replay", "schedules/1/1.schedule")
         assert "verdict: 1 bug; reproduced exactly" in replay.stdout, replay.stderr
         return first["junit.xml"]
