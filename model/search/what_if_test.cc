@@ -56,7 +56,7 @@ TEST(WhatIfTest, AScriptThatDescribesTheControllerHolds) {
 
 TEST(WhatIfTest, AWrongStatementIsAViolationThatNamesIt) {
   const std::vector<std::pair<std::string, std::string>> cases = {
-      {"pass; has claim", "breaks a-rule; at `has claim`: it is absent"},
+      {"pass; has claim", "breaks the rule a-rule; at `has claim`: it is absent"},
       {"no claim", "`no claim`: it is {"},
       {"claim.type == Plan", "it is Apply"},
       {"claim.type != Apply", "it is Apply"},
