@@ -25,10 +25,13 @@ CLIENT = """#!/usr/bin/python3 -SE
 import json, os, socket, sys
 if "--forward" in sys.argv or "--image" in sys.argv:
     os.execv({sandbox!r}, sys.argv)
-os.environ.pop("PYTEST_CURRENT_TEST", None)
+# Python may add LC_CTYPE to os.environ (PEP 538), and the controller would inherit that.
+with open("/proc/self/environ") as file:
+    environment = dict(entry.split("=", 1) for entry in file.read().split(chr(0)) if entry)
+environment.pop("PYTEST_CURRENT_TEST", None)
 with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
     connection.connect({address!r})
-    socket.send_fds(connection, [json.dumps(dict(os.environ), sort_keys=True).encode()], [0, 1])
+    socket.send_fds(connection, [json.dumps(environment, sort_keys=True).encode()], [0, 1])
     connection.recv(1)
 """
 
