@@ -5,6 +5,7 @@ module stopgap.dev/example-controllers
 go 1.26.0
 
 require (
+	github.com/lib/pq v1.12.3
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
 	k8s.io/client-go v0.37.2
