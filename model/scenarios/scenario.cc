@@ -91,6 +91,14 @@ absl::StatusOr<std::set<std::filesystem::path>> FilesOfScripts(
   return files;
 }
 
+// Replaces a file's `what_if_designs`, so that they do not apply to the scripts of another file.
+void MoveDesignsIntoScripts(Scenario& file) {
+  for (Scenario::WhatIf& what_if : *file.mutable_what_if()) {
+    if (what_if.designs().empty()) *what_if.mutable_designs() = file.what_if_designs();
+  }
+  file.clear_what_if_designs();
+}
+
 // Parses a file of a `what_if_directory`, whose scripts may use the shorthands of `scenario`.
 absl::StatusOr<Scenario> ParseScripts(absl::string_view text, const std::string& file,
                                       const Scenario& scenario, ParseInfoTree& places) {
@@ -98,9 +106,13 @@ absl::StatusOr<Scenario> ParseScripts(absl::string_view text, const std::string&
   RETURN_IF_ERROR(engine::ParseTextProto(text, file, parsed, places));
   Scenario with_these_scripts = scenario;
   *with_these_scripts.mutable_what_if() = parsed.what_if();
+  *with_these_scripts.mutable_what_if_designs() = parsed.what_if_designs();
   parsed.clear_what_if();
-  if (parsed.ByteSizeLong() > 0) return Unreadable(file, "expected only what_if entries");
+  parsed.clear_what_if_designs();
+  if (parsed.ByteSizeLong() > 0)
+    return Unreadable(file, "expected only what_if and what_if_designs");
   RETURN_IF_ERROR(CheckScenario(with_these_scripts, places, file));
+  MoveDesignsIntoScripts(with_these_scripts);
   return with_these_scripts;
 }
 
@@ -115,6 +127,7 @@ absl::StatusOr<LoadedScenario> LoadFile(const std::filesystem::path& file,
 
   if (const std::string directory = scenario->what_if_directory(); !directory.empty()) {
     scenario->clear_what_if_directory();
+    MoveDesignsIntoScripts(*scenario);
     ASSIGN_OR_RETURN(const auto files, FilesOfScripts(file.parent_path() / directory));
     for (const std::filesystem::path& scripts_file : files) {
       ASSIGN_OR_RETURN(const std::string text, ReadScenarioFile(scripts_file));

@@ -53,7 +53,7 @@ SCRIPTS = 'what_if { rule: "work-on-a-claim" before: "job-created Apply"\n scrip
     ("a.scripts", SCRIPTS % "has claim", 0, "verdict: readable"),
     ("a.scripts", SCRIPTS % "no claim", 1, "more/a.scripts:2"),
     ("a.scripts", SCRIPTS % "no status.clam", 2, "more/a.scripts:2: "),
-    ("a.scripts", "faults_max: 2", 2, "more/a.scripts: expected only what_if entries"),
+    ("a.scripts", "faults_max: 2", 2, "more/a.scripts: expected only what_if and"),
     ("a.script", SCRIPTS % "no claim", 2, "more/a.script: expected a name such as"),
 ], ids=["true", "false", "misspelt", "other-field", "other-extension"])
 def test_scripts_in_a_directory(gate, name, text, code, message):
@@ -63,6 +63,18 @@ def test_scripts_in_a_directory(gate, name, text, code, message):
     (gate.directory / "more").mkdir()
     (gate.directory / "more" / name).write_text(text)
     assert message in gate.report(code, "gate --quick " + scenario)
+
+
+def test_the_designs_of_one_file_do_not_apply_to_another(gate):
+    only_current = 'what_if_designs: "current"\n'
+    scenario = scenario_with_script(gate, "no claim")
+    with (gate.directory / scenario).open("a") as file:
+        file.write(only_current + 'what_if_directory: "more"')
+    (gate.directory / "more").mkdir()
+    (gate.directory / "more/old.scripts").write_text(only_current + SCRIPTS % "no claim")
+    assert "verdict: holes" in gate.report(1, "gate --quick --design newer " + scenario)
+    (gate.directory / "more/new.scripts").write_text(SCRIPTS % "no claim")
+    assert "more/new.scripts:2" in gate.report(1, "gate --quick --design newer " + scenario)
 
 
 def test_the_verdict_counts_the_scripts_of_other_designs(gate):
