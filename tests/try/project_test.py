@@ -28,7 +28,6 @@ CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
 TASK = "{apiVersion: example.dev/v1, kind: Task, metadata: {name: backup}, spec: {command: save}}"
 MAIN = "package main\nfunc main() { run() }"
 GOOD = "processes: [{command: [good]}]\n"
-NEVER = "rules:\n- {match: {check: [state], fault: [%s]}, action: fail, reason: Why not}"
 
 OPERATOR = """\
 apiVersion: v1
@@ -222,8 +221,6 @@ class TestFile:
                 ("build: exit 1", "2: build: the command failed"),
                 ("rules:\n- {match: {}, action: warn, reason: Why not}", "3: .* needs `check` or"),
                 ("rules:\n- {match: {id: [a]}, action: warn, reason: Why not}", "3: .* `ignore`"),
-                (NEVER % "{kind: [crash], at: idle, verb: create}", "3: .* `at` has no write"),
-                (NEVER % "{kind: [crash], then: {kind: [race], code: 403}}", "3: .* has a `code`"),
                 ("apply: [absent]", "2: apply[0]: absent does not exist"),
                 ("install:\n  kustomize: bad", "3: install.kustomize: kustomize failed: .*absent"),
                 ("install:\n  kustomize: bad\n  set: [a]", "4: install.set: applies only to helm"),

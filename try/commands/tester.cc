@@ -95,18 +95,12 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
 }
 
 // Reports, and so the rules that they suggest, show inherited values as ${NAME}.
-void ExpandPatterns(const Environment& environment, config::FaultMatch& match) {
-  if (match.has_object()) match.set_object(environment.Expand(match.object()));
-  if (match.has_subresource()) match.set_subresource(environment.Expand(match.subresource()));
-  if (match.has_sets()) match.set_sets(environment.Expand(match.sets()));
-  if (match.has_in_step()) match.set_in_step(environment.Expand(match.in_step()));
-  if (match.has_then()) ExpandPatterns(environment, *match.mutable_then());
-}
-
 void ExpandPatterns(const Environment& environment, config::Match& match) {
   for (std::string& object : *match.mutable_object()) object = environment.Expand(object);
   for (std::string& field : *match.mutable_field()) field = environment.Expand(field);
-  for (config::FaultMatch& fault : *match.mutable_fault()) ExpandPatterns(environment, fault);
+  for (config::FaultMatch& fault : *match.mutable_fault()) {
+    if (fault.has_object()) fault.set_object(environment.Expand(fault.object()));
+  }
 }
 
 // Returns the runs of one plan among the first `count` of `order`.

@@ -28,9 +28,8 @@ inline bool HasWholeRuns(const Campaign& campaign) {
 // Returns a text such as "apply changed.yaml".
 std::string LabelOf(const Step& step);
 
-// Returns the values of FaultMatch.in_step by the number of steps applied: "initial", and then one
-// for each of ChangesOf. They are distinct, and only an equal step before it changes that of a
-// step.
+// Returns the names of the steps by the number of steps applied: "initial", and then one for each
+// of ChangesOf. They are distinct, and only an equal step before it changes that of a step.
 std::vector<std::string> StepNamesOf(const Campaign& campaign);
 
 }  // namespace try_::config

@@ -54,13 +54,9 @@ std::string DescriptionOf(const Type& type) {
 
 Yaml ObjectSchema(const Type& type, bool is_top_level);
 
-// FaultMatch contains itself, so the schema defines it once and refers to it.
-constexpr char kFaultMatchReference[] = "#/$defs/FaultMatch";
-
 // Returns the schema of one value, or of one item of a list.
 Yaml ValueSchema(const Field& field) {
   const Setting& setting = SettingOf(field);
-  if (field.message_type() == FaultMatch::descriptor()) return {{"$ref", kFaultMatchReference}};
   if (field.message_type() != nullptr)
     return ObjectSchema(*field.message_type(), /*is_top_level=*/false);
   if (field.type() == Field::TYPE_BOOL) return {{"type", "boolean"}};
@@ -198,7 +194,6 @@ std::string JsonSchema() {
                  {"title", "stopgap.yaml"},
                  {"description", DescriptionOf(*Campaign::descriptor())}};
   schema.update(ObjectSchema(*Campaign::descriptor(), /*is_top_level=*/true));
-  schema["$defs"]["FaultMatch"] = ObjectSchema(*FaultMatch::descriptor(), /*is_top_level=*/false);
   return schema.dump(2) + "\n";
 }
 

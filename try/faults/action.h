@@ -79,8 +79,6 @@ struct FaultAction {
   bool fails_write = false;
   // The failed write is stored nevertheless, so the controller cannot know that it has succeeded.
   bool hides_success = false;
-  // The action uses Fault.code, so a rule for it may have the key `code`.
-  bool has_code = false;
   // Another actor changes the controller's objects. The oracles do not require a repair that the
   // controller never makes.
   bool edits_children = false;

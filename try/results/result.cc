@@ -118,7 +118,7 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
     absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(), fault.pod(),
-                    fault.seconds(), MatchFor(injected).ShortDebugString());
+                    fault.seconds(), PlaceKeyOf(injected));
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);

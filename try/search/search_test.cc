@@ -250,9 +250,9 @@ TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
   rule.mutable_match()->add_check("missing");
-  const RunResult& known = search.exploration.results[search.exploration.causes.at(0).results[0]];
-  *rule.mutable_match()->add_fault() = MatchFor(known.faults.at(0));
-  EXPECT_EQ(rule.match().fault(0).sets(), "status.phase=Copying");
+  const Cause& known = search.exploration.causes.at(0);
+  EXPECT_EQ(search.exploration.results[known.results[0]].faults.at(0).sets, "status.phase=Copying");
+  for (const Root& root : known.roots) rule.mutable_match()->add_id(IdOf(root));
   EXPECT_THAT(Explore(options).exploration.causes, IsEmpty());
   CampaignIn(options).mutable_processes(0)->set_command(0, "phases-worse");
   EXPECT_EQ(Explore(options).exploration.causes.size(), 1u);
@@ -279,8 +279,7 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
     const RunResult again = Judge(search.reference, search.session).ResultOf(reworded);
     ASSERT_EQ(again.faults.size(), result.faults.size());
     for (size_t at = 0; at < again.faults.size(); ++at)
-      EXPECT_EQ(MatchFor(again.faults[at]).DebugString(),
-                MatchFor(result.faults[at]).DebugString());
+      EXPECT_EQ(PlaceKeyOf(again.faults[at]), PlaceKeyOf(result.faults[at]));
     EXPECT_EQ(again.rules, result.rules);
     EXPECT_EQ(again.roots, result.roots);
     accepted += result.rules.size();

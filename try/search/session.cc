@@ -39,12 +39,6 @@ absl::Status Session::Open() {
       return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
                                                      " needs `check` or `field` in its match"));
     }
-    for (const config::FaultMatch& fault : rule.match().fault()) {
-      if (const std::optional<std::string> contradiction = ContradictionIn(fault)) {
-        return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
-                                                       " matches no fault: ", *contradiction));
-      }
-    }
   }
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   return absl::OkStatus();

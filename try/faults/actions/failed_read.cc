@@ -41,7 +41,6 @@ const FaultAction kFailedRead = {
     .why_unplanned = "the controller reads only through informers",
     .is_excluded_by_focus = true,
     .fails_reads = true,
-    .has_code = true,
 };
 
 }  // namespace try_

@@ -49,7 +49,6 @@ const FaultAction kRejectedWrite = {
     .turns = 4,
     .ends_at_convergence = true,
     .fails_write = true,
-    .has_code = true,
 };
 
 }  // namespace try_

@@ -1,9 +1,8 @@
-// The facts about a fault of a history that rules can match (config::FaultMatch).
+// The facts about a fault of a history, which rules match and which identify a trigger.
 
 #ifndef TRY_ORACLES_RULES_INJECTED_FAULT_H_
 #define TRY_ORACLES_RULES_INJECTED_FAULT_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,16 +24,13 @@ struct InjectedFault {
 };
 using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
 
-// Returns whether one of `faults` fits `match`, and those right after it fit its `then`.
+// Returns whether one of `faults` fits `match`.
 bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
 
-// Returns the reason why no fault can fit `match`, if its keys exclude each other.
-std::optional<std::string> ContradictionIn(const config::FaultMatch& match);
-
-// Returns the match for the faults that count as the same trigger. It has the step, because the
-// same write in another step may come from other code. It omits the occurrence, which can depend on
-// a race. All rejections of a write count as one, and a shutdown counts as a crash.
-config::FaultMatch MatchFor(const InjectedFault& injected);
+// Returns a key that is equal for the faults at the same place. It has the step, because the same
+// write in another step may come from other code. It omits the occurrence, which can depend on a
+// race. All rejections of a write count as one, and a shutdown counts as a crash.
+std::string PlaceKeyOf(const InjectedFault& injected);
 
 }  // namespace try_
 

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "try/config/campaign.h"
-#include "try/config/edit.h"
 #include "try/config/file.h"
 #include "try/state/targets.h"
 
@@ -37,14 +36,9 @@ TEST(InjectedFaultTest, EachKeyNarrowsAMatch) {
   const auto fits = [&](const std::string& keys) {
     return Fits("{kind: [crash, rejected-write], " + keys + "}", faults);
   };
-  for (const char* keys :
-       {"object: Task", "object: Task */a", "verb: update, subresource: status", "by: controller",
-        "sets: status.phase=Copy*", "in-step: apply a.yaml", "occurrence: 3", "code: 429"})
+  for (const char* keys : {"object: Task", "object: Task */a", "verb: update"})
     EXPECT_TRUE(fits(keys)) << keys;
-  for (const char* keys :
-       {"object: Job", "object: Task */b", "verb: patch, subresource: status", "verb: update",
-        "by: user", "sets: status.phase=Copied", "in-step: initial", "occurrence: 1", "code: 500",
-        "at: idle", "then: {kind: [crash]}"})
+  for (const char* keys : {"object: Job", "object: Task */b", "verb: patch"})
     EXPECT_FALSE(fits(keys)) << keys;
   EXPECT_FALSE(Fits("{kind: [crash]}", faults));
 }
@@ -65,13 +59,13 @@ TEST(InjectedFaultTest, AStepIsNamedByItsContent) {
                            testing::MatchesRegex("patch A/a [0-9a-f]{8}")));
 }
 
-TEST(InjectedFaultTest, AVerbAloneIsNoWriteOfTheUser) {
+TEST(InjectedFaultTest, AVerbMatchesNoWriteOfTheUser) {
   WriteTarget write;
   write.set_by(WriteRecord::USER);
   write.set_verb("delete");
   const InjectedFaults faults = {{kCrash.At(AfterWrite(write))}};
   EXPECT_FALSE(Fits("{kind: [crash], verb: delete}", faults));
-  EXPECT_TRUE(Fits("{kind: [crash], verb: delete, by: user}", faults));
+  EXPECT_TRUE(Fits("{kind: [crash]}", faults));
 }
 
 TEST(InjectedFaultTest, AShutdownIsAlsoACrashButAnUpgradeIsNot) {
@@ -82,21 +76,24 @@ TEST(InjectedFaultTest, AShutdownIsAlsoACrashButAnUpgradeIsNot) {
   EXPECT_FALSE(Fits("{kind: [crash]}", {{.fault = crash.fault, .is_upgrade = true}}));
 }
 
-TEST(InjectedFaultTest, ThenNamesTheVeryNextFault) {
-  const InjectedFault idle = {kCrash.At(AfterConvergence(0))};
-  const InjectedFault stale = {kStaleState.At(AtStart())}, race = {RaceWith(1)};
-  const std::string match = "{kind: [crash], at: idle, then: {kind: [stale-state]}}";
-  EXPECT_TRUE(Fits(match, {race, idle, stale, race}));
-  EXPECT_FALSE(Fits(match, {idle, race, stale}));
-  EXPECT_FALSE(Fits(match, {stale, idle}));
+TEST(InjectedFaultTest, AllKeysMustFitOneFault) {
+  const InjectedFaults faults = {{kCrash.At(AtStart())}, RejectedStatusWrite()};
+  EXPECT_TRUE(Fits("{kind: [rejected-write], verb: update}", faults));
+  EXPECT_FALSE(Fits("{kind: [crash], verb: update}", faults));
 }
 
-TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
-  config::Match match;
-  *match.add_fault() = MatchFor(RejectedStatusWrite());
-  EXPECT_EQ(config::MatchText(match),
-            "{fault: [{kind: [rejected-write], verb: update, object: Task default/a, "
-            "subresource: status, sets: status.phase=Copying, in-step: apply a.yaml}]}");
+TEST(InjectedFaultTest, APlaceHasItsStepAndPhaseButNoCodeOrOccurrence) {
+  const std::string place = PlaceKeyOf(RejectedStatusWrite());
+  InjectedFault repeated = RejectedStatusWrite();
+  repeated.fault.set_code(500);
+  repeated.fault.mutable_trigger()->mutable_write()->set_occurrence(1);
+  EXPECT_EQ(PlaceKeyOf(repeated), place);
+  InjectedFault in_other_step = RejectedStatusWrite();
+  in_other_step.in_step = "initial";
+  EXPECT_NE(PlaceKeyOf(in_other_step), place);
+  InjectedFault in_other_phase = RejectedStatusWrite();
+  in_other_phase.sets = "status.phase=Copied";
+  EXPECT_NE(PlaceKeyOf(in_other_phase), place);
 }
 
 TEST(InjectedFaultTest, AFamilyMatchesItsMembers) {

@@ -1,5 +1,5 @@
-// Decides what a difference means. The oracles only establish facts; all policy is in the user's
-// rules and in default_rules.yaml.
+// Decides whether a difference fails, warns or is forgiven, by the user's rules and then those of
+// default_rules.yaml.
 
 #ifndef TRY_ORACLES_RULES_RULES_H_
 #define TRY_ORACLES_RULES_RULES_H_
