@@ -42,6 +42,8 @@ enum class Qualifier : uint8_t {
   kReordered,
   kFailover,
   kMoved,
+  kExchanged,
+  kHandedOver,
   kByFault,
   kOnlyVictims,
   kOwnsPods,

@@ -193,7 +193,7 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
                usual != nullptr && !usual->fields.contains(path);
       };
       if (absl::c_any_of(found.objects, has_gained_it))
-        differences.back().when = {Qualifier::kMoved};
+        differences.back().when = {Qualifier::kHandedOver};
     }
   }
   return differences;
@@ -532,9 +532,10 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
     if (!IsAboutValue(one)) continue;
     if (IsLostSetting(one, differences, *pods_.states()[pods_.fault_begin()])) {
       one.when.insert(Qualifier::kLost);
-    } else if (IsExchanged(one, differences) || FollowsPods(one, *expected.state, *stage.state)) {
-      one.when.insert(Qualifier::kMoved);
+      continue;
     }
+    if (IsExchanged(one, differences)) one.when.insert(Qualifier::kExchanged);
+    if (FollowsPods(one, *expected.state, *stage.state)) one.when.insert(Qualifier::kMoved);
   }
   Append(CompareSuccessors(*expected.state, *stage.state), differences);
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);

@@ -138,7 +138,7 @@ rules:
     reason: The controller has removed the duplicate. Use `at-most-once` if its creation does harm.
 
   # A role may move to another Pod. It must not get lost, even if each failover loses it.
-  - match: {when: [moved]}
+  - match: {when: [moved, exchanged, handed-over]}
     action: ignore
     reason: Roles that have only moved to another Pod, as in a healthy failover, are not compared.
   - match: {check: [field, order, copy], when: [failover], field: [status, metadata.annotations]}

@@ -77,6 +77,8 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kDeleted, "external", "targets.db-0", {kNamesPod}, "stale-state"},
       {kWarn, kRepeated, "external", "tunnel", {}, "crash"},
       {kIgnore, kField, "Pod", "metadata.labels.role", {kFailover, kMoved}, "crash"},
+      {kIgnore, kField, "ConfigMap", "data.role", {kExchanged}, "failed-pod"},
+      {kIgnore, kMissingLabel, "Pod", "metadata.labels.leader", {kHandedOver}, "failed-pod"},
       {kFail, kField, "Pod", "metadata.labels.role", {kFailover}, "crash"},
       {kWarn, kField, "App", "status.term", {kFailover}, "crash"},
       {kWarn, kField, "Lease", "spec.holderIdentity", {kFailover}, "crash"},

@@ -1948,37 +1948,14 @@ type FaultMatch struct {
 	// Names of [faults](faults.md) or of their families, or `upgrade`. A shutdown also counts as a
 	// crash.
 	Kind []string `protobuf:"bytes,1,rep,name=kind" json:"kind,omitempty"`
-	// For a crash or an upgrade that follows no write. `start` is before the first write, and `idle`
-	// is after the cluster has converged.
-	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
-	// The verb of the fault's write. Verbs in capitals are HTTP calls to the application. `change`
-	// means that a stub's state has changed, and `send` is a command to a real container; both need
-	// `by: external`.
+	// The verb of the fault's write, which may be to a status. It matches no write of the user. Verbs
+	// in capitals are HTTP calls to the application. `change` means that a stub's state has changed,
+	// and `send` is a command to a real container.
 	//
 	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
-	Verb *string `protobuf:"bytes,3,opt,name=verb" json:"verb,omitempty"`
-	// Who made that write. With `verb`, the default is `controller`.
-	By *string `protobuf:"bytes,4,opt,name=by" json:"by,omitempty"`
+	Verb *string `protobuf:"bytes,2,opt,name=verb" json:"verb,omitempty"`
 	// A kind or a pattern for the written object. For a fault of reads or watches, their kind.
-	Object *string `protobuf:"bytes,5,opt,name=object" json:"object,omitempty"`
-	// A pattern for the write's subresource, or the path of a call. With `verb`, the default is none.
-	Subresource *string `protobuf:"bytes,6,opt,name=subresource" json:"subresource,omitempty"`
-	// A pattern for FIELD=VALUE, where FIELD is the first field of a status that the write sets to a
-	// word. For example, `status.phase=Copying` selects the write that enters that phase.
-	Sets *string `protobuf:"bytes,7,opt,name=sets" json:"sets,omitempty"`
-	// A pattern for the workload step in which the fault occurs: `initial` before the first one, or
-	// its content, such as `delete App/shop`.
-	//
-	// The text of a `patch` step ends in its file or its merge patch, or in a digest if that is long.
-	// If a workload repeats a step, the repetition is `delete App/shop (2)`. For an `early-step`
-	// fault, the pattern is compared with the last step that the fault applies.
-	InStep *string `protobuf:"bytes,8,opt,name=in_step,json=inStep" json:"in_step,omitempty"`
-	// Selects one of the writes with the same verb, object and step. 2 is the second such write.
-	Occurrence *uint32 `protobuf:"varint,9,opt,name=occurrence" json:"occurrence,omitempty"`
-	// The HTTP status of a rejected write or a failed read.
-	Code *uint32 `protobuf:"varint,10,opt,name=code" json:"code,omitempty"`
-	// The next fault of the same run.
-	Then          *FaultMatch `protobuf:"bytes,11,opt,name=then" json:"then,omitempty"`
+	Object        *string `protobuf:"bytes,3,opt,name=object" json:"object,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2020,23 +1997,9 @@ func (x *FaultMatch) GetKind() []string {
 	return nil
 }
 
-func (x *FaultMatch) GetAt() string {
-	if x != nil && x.At != nil {
-		return *x.At
-	}
-	return ""
-}
-
 func (x *FaultMatch) GetVerb() string {
 	if x != nil && x.Verb != nil {
 		return *x.Verb
-	}
-	return ""
-}
-
-func (x *FaultMatch) GetBy() string {
-	if x != nil && x.By != nil {
-		return *x.By
 	}
 	return ""
 }
@@ -2046,48 +2009,6 @@ func (x *FaultMatch) GetObject() string {
 		return *x.Object
 	}
 	return ""
-}
-
-func (x *FaultMatch) GetSubresource() string {
-	if x != nil && x.Subresource != nil {
-		return *x.Subresource
-	}
-	return ""
-}
-
-func (x *FaultMatch) GetSets() string {
-	if x != nil && x.Sets != nil {
-		return *x.Sets
-	}
-	return ""
-}
-
-func (x *FaultMatch) GetInStep() string {
-	if x != nil && x.InStep != nil {
-		return *x.InStep
-	}
-	return ""
-}
-
-func (x *FaultMatch) GetOccurrence() uint32 {
-	if x != nil && x.Occurrence != nil {
-		return *x.Occurrence
-	}
-	return 0
-}
-
-func (x *FaultMatch) GetCode() uint32 {
-	if x != nil && x.Code != nil {
-		return *x.Code
-	}
-	return 0
-}
-
-func (x *FaultMatch) GetThen() *FaultMatch {
-	if x != nil {
-		return x.Then
-	}
-	return nil
 }
 
 var file_try_config_campaign_proto_extTypes = []protoimpl.ExtensionInfo{
@@ -2272,7 +2193,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
 	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xab\x06\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xc3\x06\n" +
 	"\x05Match\x12\x0e\n" +
 	"\x02id\x18\t \x03(\tR\x02id\x12\x14\n" +
 	"\x05check\x18\x01 \x03(\tR\x05check\x12)\n" +
@@ -2281,33 +2202,20 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xaa\x04\n" +
-	"\x04when\x18\a \x03(\tB\x95\x04\x82\xb5\x18\x90\x04R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc2\x04\n" +
+	"\x04when\x18\a \x03(\tB\xad\x04\x82\xb5\x18\xa8\x04R\x06variesR\n" +
 	"longer-runR\n" +
 	"other-pathR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\fstarted-podsR\vestablishedR\x0eearly-deletionR\tstatelessR\vresurrectedR\theartbeatR\x0ffalse-conditionR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\bby-faultR\fonly-victimsR\towns-podsR\tsuccessorR\vundone-stepR\x10built-in-rolloutR\fstill-wantedR\tbystanderR\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\texchangedR\vhanded-overR\bby-faultR\fonly-victimsR\towns-podsR\tsuccessorR\vundone-stepR\x10built-in-rolloutR\fstill-wantedR\tbystanderR\n" +
 	"with-ownerR\tcancelledR\asurplusR\bnew-podsR\fsame-contentR\vrolled-backR\n" +
 	"new-statusR\fother-sampleR\fsimilar-workR\fsame-programR\tpartitionR\tunrelatedR\tnames-podR\tkept-dataR\ano-copyR\x10reported-failureR\x04lostR\boutdatedR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xc6\x01\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +
-	"\x04kind\x18\x01 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\x04kind\x12!\n" +
-	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12q\n" +
-	"\x04verb\x18\x03 \x01(\tB]\x82\xb5\x18YR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04sendR\x03runR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
-	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +
-	"controllerR\x04userR\bexternalR\x02by\x12)\n" +
-	"\x06object\x18\x05 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12 \n" +
-	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12\x12\n" +
-	"\x04sets\x18\a \x01(\tR\x04sets\x12\x17\n" +
-	"\ain_step\x18\b \x01(\tR\x06inStep\x120\n" +
-	"\n" +
-	"occurrence\x18\t \x01(\rB\x10\x82\xb5\x18\fZ\x011b\a1000000R\n" +
-	"occurrence\x12\"\n" +
-	"\x04code\x18\n" +
-	" \x01(\rB\x0e\x82\xb5\x18\n" +
-	"Z\x03400b\x03599R\x04code\x12+\n" +
-	"\x04then\x18\v \x01(\v2\x17.try_.config.FaultMatchR\x04then:O\n" +
+	"\x04kind\x18\x01 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\x04kind\x12q\n" +
+	"\x04verb\x18\x02 \x01(\tB]\x82\xb5\x18YR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04sendR\x03runR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x12)\n" +
+	"\x06object\x18\x03 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object:O\n" +
 	"\asetting\x12\x1d.google.protobuf.FieldOptions\x18І\x03 \x01(\v2\x14.try_.config.SettingR\asettingB'Z%stopgap.dev/sandbox/internal/protocol"
 
 var (
@@ -2359,14 +2267,13 @@ var file_try_config_campaign_proto_depIdxs = []int32{
 	10, // 13: try_.config.Step.run:type_name -> try_.config.Client
 	14, // 14: try_.config.Rule.match:type_name -> try_.config.Match
 	15, // 15: try_.config.Match.fault:type_name -> try_.config.FaultMatch
-	15, // 16: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
-	16, // 17: try_.config.setting:extendee -> google.protobuf.FieldOptions
-	0,  // 18: try_.config.setting:type_name -> try_.config.Setting
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	18, // [18:19] is the sub-list for extension type_name
-	17, // [17:18] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	16, // 16: try_.config.setting:extendee -> google.protobuf.FieldOptions
+	0,  // 17: try_.config.setting:type_name -> try_.config.Setting
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	17, // [17:18] is the sub-list for extension type_name
+	16, // [16:17] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_try_config_campaign_proto_init() }
