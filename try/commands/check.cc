@@ -13,7 +13,6 @@
 #include "try/commands/pause.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
-#include "try/oracles/checks/pod_history.h"
 #include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
 #include "try/results/screen.h"
@@ -68,38 +67,6 @@ absl::StatusOr<std::vector<std::string>> Confirm(const SearchView& search, const
     absl::StrAppend(&report, "added to ", name, ": expect '", one, "'\n");
   output.Print(report);
   return added;
-}
-
-// Returns a line for the simulated Pods that have ended by themselves, and one for those of
-// `long-running`.
-Texts AssumptionsOf(const SearchView& search) {
-  const config::Campaign& campaign = search.session.campaign();
-  const RunRecord& run = *search.reference.run;
-  const PodHistory pods({WholeRun({.snapshot = search.session.opened().snapshot()}, run)},
-                        search.session.snapshots());
-  const auto is_real = [&](const auto& field) {
-    return absl::c_linear_search(run.observations.real_images(), field.second.text);
-  };
-  Texts succeeding, running, lines;
-  for (const Life& life : pods.lives()) {
-    const Object& pod = *life.last;
-    if (pod.kind != "Pod" || IsLongRunningPod(pod) || absl::c_any_of(pod.fields, is_real)) continue;
-    const auto names_it = [&](const std::string& pattern) {
-      return MatchesGlob(pattern, pod.name);
-    };
-    if (absl::c_any_of(campaign.long_running(), names_it)) {
-      running.insert(pod.stem.name);
-    } else if (life.HasSucceeded() && !campaign.has_pod_stub()) {
-      succeeding.insert(pod.stem.name);
-    }
-  }
-  if (!succeeding.empty())
-    lines.insert(absl::StrCat("assumed: the Pods ", absl::StrJoin(succeeding, ", "),
-                              " succeed by themselves; name any that do not in `long-running`\n"));
-  if (!running.empty())
-    lines.insert(absl::StrCat("assumed: the Pods ", absl::StrJoin(running, ", "),
-                              " run until they are deleted\n"));
-  return lines;
 }
 
 // `planned` is the number of runs in the workload's plan.
@@ -159,8 +126,7 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
       if (options.test.is_verbose)
         base::Warn(current.campaign.name() + ": plan: " + plans.back().Text());
     }
-    for (const std::string& line : AssumptionsOf(search))
-      assumptions.insert(output.environment().Redact(line));
+    assumptions.merge(output.AssumptionsOf(reference));
     reports::Result result = tester.Collect(search, output, /*schedules=*/{});
     if (options.test.is_verbose || options.pauses) PrintDetails(search, output, history, result);
     reports::CampaignReport& campaign = *result.mutable_campaign();

@@ -14,6 +14,7 @@
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
+#include "try/oracles/checks/pod_history.h"
 #include "try/oracles/reference/unreachable.h"
 #include "try/results/inner_values.h"
 #include "try/results/result.h"
@@ -158,6 +159,38 @@ std::vector<std::string> Output::MissingEvidenceOf(const Reference& reference) c
   std::vector<std::string> lines;
   for (const std::string& line : MissingEvidence(reference.success))
     lines.push_back(redactor.Redact(line));
+  return lines;
+}
+
+Texts Output::AssumptionsOf(const Reference& reference) const {
+  const config::Campaign& campaign = session_.campaign();
+  const RunRecord& run = *reference.run;
+  const PodHistory pods({WholeRun({.snapshot = session_.opened().snapshot()}, run)},
+                        session_.snapshots());
+  const auto is_real = [&](const auto& field) {
+    return absl::c_linear_search(run.observations.real_images(), field.second.text);
+  };
+  Texts succeeding, running, lines;
+  for (const Life& life : pods.lives()) {
+    const Object& pod = *life.last;
+    if (pod.kind != "Pod" || IsLongRunningPod(pod) || absl::c_any_of(pod.fields, is_real)) continue;
+    const auto names_it = [&](const std::string& pattern) {
+      return MatchesGlob(pattern, pod.name);
+    };
+    if (absl::c_any_of(campaign.long_running(), names_it)) {
+      running.insert(pod.stem.name);
+    } else if (life.HasSucceeded() && !campaign.has_pod_stub()) {
+      succeeding.insert(pod.stem.name);
+    }
+  }
+  const Environment redactor = Redactor();
+  const auto assume = [&](const Texts& names, const char* behaviour) {
+    if (names.empty()) return;
+    lines.insert(redactor.Redact(
+        absl::StrCat("assumed: the Pods ", absl::StrJoin(names, ", "), " ", behaviour, "\n")));
+  };
+  assume(succeeding, "succeed by themselves; name any that do not in `long-running`");
+  assume(running, "run until they are deleted");
   return lines;
 }
 

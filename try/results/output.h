@@ -51,6 +51,9 @@ class Output {
   // The message of the reference's status, and its lines of MissingEvidence.
   std::string ProblemOf(const Reference& reference) const;
   std::vector<std::string> MissingEvidenceOf(const Reference& reference) const;
+  // Returns a line for the simulated Pods that have ended by themselves, and one for those of
+  // `long-running`.
+  Texts AssumptionsOf(const Reference& reference) const;
   // The id does not depend on the hidden values.
   std::string IdOfRoot(const Root& root) const;
   // See DescriptionOf and ResultOf in result.h. `note` may be empty.
