@@ -20,6 +20,7 @@ pytestmark = [
     pytest.mark.usefixtures("shared_sandbox", "compiled_kopf"), pytest.mark.installs("full-test")]
 
 EXAMPLES = TREE / "examples/controllers"
+STANDALONE = TREE / "tests/controllers/standalone"
 
 WHOLE = pytest.param("whole", marks=pytest.mark.nightly(stage="try"))
 GO = [str(TREE / ".stopgap/example-controllers"), "random-name"]
@@ -102,7 +103,7 @@ def test_controller_runtime_with_a_webhook_and_leader_election(campaign):
 
 @pytest.mark.parametrize("campaign", [WHOLE], indirect=True)  # kopf takes seconds to start.
 def test_kopf(campaign):
-    campaign.check(["/usr/bin/python3", EXAMPLES / "left_behind.py"], "--faults=crash", {
+    campaign.check(["/usr/bin/python3", STANDALONE / "left_behind.py"], "--faults=crash", {
         # Loading the system's certificates takes a fifth of each start.
         "env": ["NO_FINALIZER=1", f"PYTHONPATH={TREE}/.stopgap/kopf",
                 "SSL_CERT_FILE=/dev/null"],
@@ -110,5 +111,5 @@ def test_kopf(campaign):
 
 
 def test_node(campaign):
-    campaign.check(["/usr/bin/node", EXAMPLES / "missed_events.js"], "--faults=disconnected-watch",
-                   {"env": ["LISTS_ONCE=1"]})
+    campaign.check(["/usr/bin/node", STANDALONE / "missed_events.js"],
+                   "--faults=disconnected-watch", {"env": ["LISTS_ONCE=1"]})

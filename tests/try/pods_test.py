@@ -18,6 +18,7 @@ from support.try_setup import NOBODY, give
 
 pytestmark = [pytest.mark.usefixtures("shared_sandbox"), pytest.mark.installs("redis")]
 
+STANDALONE = TREE / "tests/controllers/standalone"
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
 # No write passes this focus, so only the commands to the Pods are crash points.
 ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
@@ -69,18 +70,18 @@ class Project:
         file.write_text(text)
 
     def leader(self, *bug, **settings):
-        """Returns the flag for a project of examples/controllers/leader.py."""
+        """Returns the flag for a project of leader.py."""
         subprocess.run([TREE / "tools/make_image", self.directory / "image", "sh", "sleep"],
                        check=True)
-        command = ["/usr/bin/python3", "-S", str(TREE / "examples/controllers/leader.py"), *bug]
+        command = ["/usr/bin/python3", "-S", str(STANDALONE / "leader.py"), *bug]
         return try_setup.write_config(self.directory, {
             "processes": [{"command": command}], "images": {"shell": {"directory": "image"}},
             "expect": ["objects.exists(o, o.kind == 'Pod' && o.metadata.labels.role == 'leader')"],
             "faults": ["evicted-pod"], "horizon": "25s", **settings})
 
     def mover(self, *bug):
-        """Returns the flag for a project of examples/controllers/mover.py. Needs prepare_redis."""
-        command = ["/usr/bin/python3", "-S", str(TREE / "examples/controllers/mover.py"), *bug]
+        """Returns the flag for a project of mover.py. Needs prepare_redis."""
+        command = ["/usr/bin/python3", "-S", str(STANDALONE / "mover.py"), *bug]
         write = "redis-cli -h db set inbox text && : >$CLIENT_DIR/written"
         verify = '[ ! -e $CLIENT_DIR/written ] || [ "$(redis-cli -h db get outbox)" = text ]'
         return try_setup.write_config(self.directory, {

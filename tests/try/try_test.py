@@ -20,6 +20,7 @@ pytestmark = [
     pytest.mark.usefixtures("shared_sandbox", "compiled_kopf"), pytest.mark.installs("full-test")]
 
 EXAMPLES = os.path.join(TREE, "examples/controllers")
+STANDALONE = os.path.join(TREE, "tests/controllers/standalone")
 BUILT = os.path.join(TREE, ".stopgap")
 CONTROLLERS = os.path.join(BUILT, "example-controllers")
 
@@ -61,9 +62,9 @@ IN_GO = (
 # The same, plus the command and the variable that enables the bug.
 OTHERS = (
     ("left-behind", {**DELETED, **KOPF_BUG, **KOPF}, "Extra ConfigMap scripts/backup",
-     CRASH, ["crash"], ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
+     CRASH, ["crash"], ["/usr/bin/python3", f"{STANDALONE}/left_behind.py"], "NO_FINALIZER"),
     ("missed-events", {}, "Task default/backup: ", "watch on Job is disconnected",
-     ["disconnected-watch"], ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
+     ["disconnected-watch"], ["/usr/bin/node", f"{STANDALONE}/missed_events.js"], "LISTS_ONCE"),
 )
 
 
