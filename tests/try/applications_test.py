@@ -97,6 +97,16 @@ class TestPostgres:
         assert "does not match" in stopgap(1, "try", "sets_password", settings)
         stopgap(0, "try", "sets_password", settings | {"faults": ["default"]}, "fixed")
 
+    def test_a_login_needs_the_given_password_and_port(self, stopgap):
+        def logs_in_with(password):
+            script = (f"psql postgresql://admin:{password}@db.example.com:6432/postgres -c SELECT "
+                      f"&& exec {PROGRAM} gives_advice")
+            return postgres(port=6432, password="sesame") | {
+                "processes": [{"command": ["sh", "-c", script]}]}
+
+        stopgap(0, "check", "", logs_in_with("sesame"))
+        assert "password authentication failed" in stopgap(2, "check", "", logs_in_with("other"))
+
     @pytest.mark.nightly
     def test_a_client_reaches_the_server(self, stopgap):
         query = "psql -h localhost -U admin -d postgres -Atc 'TABLE pg_roles' | grep app_"
@@ -183,6 +193,10 @@ class TestAdvice:
     def test_an_http_call_leads_to_the_rest_api(self, stopgap, address, settings):
         assert f"needs {settings}\n" in stopgap(3, "check", "adds_user", {
             "env": [f"API={address}"], "apply": ["objects/app.yaml", "objects/service.yaml"]})
+
+    def test_the_variable_with_a_host_is_named(self, stopgap):
+        assert "is named in the variable API" in stopgap(
+            3, "check", "adds_user", {"env": ["API=api.example.com:81"]})
 
     def test_an_error_only_warns_if_it_stops(self, stopgap):
         assert re.search("warning: .*missing TLS", stopgap(0, "try", "gives_advice", {}))
