@@ -84,6 +84,20 @@ def backs_off(app):
 
 
 @case("Pod")
+def starts_many_pods(app):
+    """Starts Pods in turn for minutes, and meanwhile tries for two minutes to create a Service."""
+    pods = (keep_pod(f"db-{number}", owned_by(app), spec=pod_spec()) for number in range(10))
+    set_status(app, phase="Ready" if all(map(is_ready, pods)) else "Waiting")
+    attempts = memory.setdefault("attempts", [])
+    if get("Service", "db") or len(attempts) == 5:
+        return None
+    if not attempts or time.monotonic() >= attempts[-1] + 30:
+        attempts.append(time.monotonic())
+        create("Service", "db", owned_by(app), spec={"clusterIP": "None"})
+    return 5
+
+
+@case("Pod")
 def forgets_in_a_group(app):
     """Like logs_and_forgets, with Pods whose events cause more than ten attempts."""
     pods = [keep_pod(f"db-{number}", owned_by(app), spec=pod_spec()) for number in range(4)]

@@ -357,6 +357,10 @@ CASES = (
          only("rejected-write"), {"focus": ["Service: true"]}, has_probes=True),
     Case("backs-off", campaign("backs-off", only("rejected-write"), {"focus": ["App: true"]}),
          has_probes=True, output="(?s)^(?!.*heals late)"),
+    # The rejection must end although a Pod is still starting.
+    Case("starts-many-pods",
+         campaign("starts-many-pods", only("rejected-write"), {"focus": ["Service: true"]}),
+         has_probes=True),
     *bug("awaits-pending-pod", "after a rollback", "db-0 never starts", CHANGE,
          only("broken-rollout")),
     *bug("unready-is-final", "after Pods were unready", "is unready after the first convergence",
