@@ -28,7 +28,8 @@ func TestMain(m *testing.M) {
 	// Without webhooks this plugin admits everything. Unlike AlwaysAdmit, it registers the Namespace
 	// informer. Otherwise kube-apiserver registers that in a hook which races with the start of all
 	// informers, and if the hook loses, the system namespaces are never created.
-	server, stop, err := apiservertest.Launch(apiserver.Options{Flags: []string{"--admission-control=ValidatingAdmissionWebhook"}})
+	flags := []string{"--admission-control=ValidatingAdmissionWebhook"}
+	server, stop, err := apiservertest.Launch(apiserver.Options{Flags: flags})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -55,16 +56,22 @@ func admit(t *testing.T, object, old fields, status bool) fields {
 	} else if status {
 		subresource = "status"
 	}
-	body, _ := json.Marshal(merge(object, fields{"metadata": fields{"resourceVersion": at(old, "metadata", "resourceVersion")}}))
+	version := at(old, "metadata", "resourceVersion")
+	body, _ := json.Marshal(merge(object, fields{"metadata": fields{"resourceVersion": version}}))
 	url := apiserver.PathOf(resource, namespace, name, subresource) + "?dryRun=All&fieldValidation=Strict"
 	code, response, err := validator.Request(method, url, "application/json", body)
 	stored := &unstructured.Unstructured{}
 	if err != nil || code >= http.StatusBadRequest || stored.UnmarshalJSON(response) != nil {
-		t.Fatalf("%v %s\n%s", err, response, body)
+		t.Fatalf("%s %s: got status %d, error %v and %s, want the stored form of\n%s",
+			method, url, code, err, response, body)
 	}
 	// Keep the test's UID, which a Job's selector repeats, and its time.
-	stored.UnmarshalJSON(bytes.ReplaceAll(response, []byte(stored.GetUID()), []byte(text(object, "metadata", "uid"))))
-	return merge(stored.Object, fields{"metadata": fields{"managedFields": nil, "creationTimestamp": at(object, "metadata", "creationTimestamp")}})
+	uid := text(object, "metadata", "uid")
+	stored.UnmarshalJSON(bytes.ReplaceAll(response, []byte(stored.GetUID()), []byte(uid)))
+	return merge(stored.Object, fields{"metadata": fields{
+		"managedFields":     nil,
+		"creationTimestamp": at(object, "metadata", "creationTimestamp"),
+	}})
 }
 
 // seed writes an object directly to the validator's storage, or removes it if it is nil.

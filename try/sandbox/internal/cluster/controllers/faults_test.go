@@ -10,7 +10,8 @@ import (
 
 // loseNodeOf returns a cluster whose only Pod has just lost its node, and a function that lets time pass.
 func loseNodeOf(t *testing.T, toleration string) (*store, func(time.Duration)) {
-	s := newStore(t, podWith("tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, "+toleration+"}]"))
+	s := newStore(t, podWith(
+		"tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, "+toleration+"}]"))
 	s.settle()
 	s.options.Faults = Faults{LostNode: facts.DefaultNodes[0], LostAt: s.options.Now, IsSpared: imageIs("none")}
 	return s, func(d time.Duration) {
@@ -20,8 +21,14 @@ func loseNodeOf(t *testing.T, toleration string) (*store, func(time.Duration)) {
 }
 
 const (
-	readyPod = "status: {phase: Running, conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'True'}]}"
-	lostPod  = "status: {phase: Running, conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'False'}]}"
+	readyPod = `
+status:
+  phase: Running
+  conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'True'}]`
+	lostPod = `
+status:
+  phase: Running
+  conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'False'}]`
 )
 
 func TestThePodOfALostNodeStaysTerminatingUntilTheNodeReturns(t *testing.T) {
@@ -33,14 +40,16 @@ func TestThePodOfALostNodeStaysTerminatingUntilTheNodeReturns(t *testing.T) {
 	s.expect("Node/stopgap-node-a", "status: {conditions: [{type: Ready, status: Unknown}]}")
 	for i, d := range []time.Duration{299 * time.Second, time.Second, time.Hour} {
 		wait(d)
-		if isTerminating := text(s.one("Pod/"), "metadata", "deletionTimestamp") != ""; isTerminating != (i > 0) {
-			t.Errorf("after %v more, terminating is %v", d, isTerminating)
+		isTerminating := text(s.one("Pod/"), "metadata", "deletionTimestamp") != ""
+		if want := i > 0; isTerminating != want {
+			t.Errorf("Pod is terminating after %v more: got %v, want %v", d, isTerminating, want)
 		}
 	}
 	s.options.Faults = Faults{ReturnedNode: facts.DefaultNodes[0]}
 	s.settle()
-	if pods, taints := s.keys("Pod/"), list(s.one("Node/stopgap-node-a"), "spec", "taints"); len(pods)+len(taints) > 0 {
-		t.Error(pods, taints)
+	s.expectCount("Pods after the node's return", "Pod/", 0)
+	if taints := list(s.one("Node/stopgap-node-a"), "spec", "taints"); len(taints) > 0 {
+		t.Errorf("taints after the node's return: got %v, want none", taints)
 	}
 }
 
@@ -51,9 +60,7 @@ func TestAPodThatToleratesALostNodeGoesOnlyIfTheNodeIsFenced(t *testing.T) {
 	s.expect("Pod/", lostPod)
 	s.remove("Node/stopgap-node-a")
 	s.settle()
-	if pods := s.keys("Pod/"); len(pods) > 0 {
-		t.Error(pods)
-	}
+	s.expectCount("Pods after the node's deletion", "Pod/", 0)
 }
 
 func TestAPodWithAFinalizerFailsIfItsNodeIsFenced(t *testing.T) {
@@ -74,7 +81,7 @@ func TestPodsAreSpreadOverNodesAlsoAfterARollout(t *testing.T) {
 		nodes[text(s.one(key), "spec", "nodeName")] = true
 	}
 	if len(nodes) != 3 {
-		t.Error(nodes)
+		t.Errorf("nodes with a Pod: got %v, want 3", nodes)
 	}
 }
 
@@ -93,7 +100,10 @@ func TestAPodIsUnreadyUntilTheFaultEnds(t *testing.T) {
 	s.settle()
 	s.options.Faults = Faults{PodIsUnready: IsPod}
 	s.settle()
-	s.expect("Pod/", "status: {containerStatuses: [{ready: false, restartCount: 0}], conditions: [{}, {}, {}, {}, {type: Ready, status: 'False'}]}")
+	s.expect("Pod/", `
+status:
+  containerStatuses: [{ready: false, restartCount: 0}]
+  conditions: [{}, {}, {}, {}, {type: Ready, status: 'False'}]`)
 	s.options.Faults = Faults{}
 	s.settle()
 	s.expect("Pod/", readyPod)

@@ -14,19 +14,53 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 		hasManager                bool
 		want                      string
 	}{
-		{"autoscaling/v2", "HorizontalPodAutoscaler", "", false, "HorizontalPodAutoscaler"},
-		{"autoscaling/v2", "HorizontalPodAutoscaler", "", true, ""},
-		{"v1", "ResourceQuota", "", false, "ResourceQuota"},
-		{"v1", "ConfigMap", "data: {a: b}", false, ""},
-		{"example.dev/v1", "Job", "spec: {future: 1}", false, ""},
-		{"batch/v1", "Job", "spec: {future: 1, backoffLimitPerIndex: 0}", false, "Job spec.backoffLimitPerIndex, Job spec.future"},
-		{"v1", "PersistentVolume", "spec: {persistentVolumeReclaimPolicy: Recycle}", false, "PersistentVolume spec.persistentVolumeReclaimPolicy"},
-		{"v1", "PersistentVolume", "spec: {persistentVolumeReclaimPolicy: Retain}", false, ""},
-		{"apps/v1", "StatefulSet", "spec: {ordinals: {start: 1, step: 2}}", false, "StatefulSet spec.ordinals.step"},
-		{"apps/v1", "DaemonSet", "spec: {template: {spec: {nodeSelector: {a: b}}}}", false, "DaemonSet spec.template.spec.nodeSelector"},
-		{"v1", "Pod", "spec: {nodeName: gone}", false, "Pod on a missing Node"},
-		{"v1", "Endpoints", "subsets: [{}]", false, "Endpoints mirroring"},
-		{"v1", "PersistentVolumeClaim", "spec: {dataSource: {name: a}}", true, "PersistentVolumeClaim spec.dataSource"},
+		{
+			apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler",
+			want: "HorizontalPodAutoscaler",
+		},
+		{apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler", hasManager: true},
+		{apiVersion: "v1", kind: "ResourceQuota", want: "ResourceQuota"},
+		{apiVersion: "v1", kind: "ConfigMap", content: "data: {a: b}"},
+		{apiVersion: "example.dev/v1", kind: "Job", content: "spec: {future: 1}"},
+		{
+			apiVersion: "batch/v1", kind: "Job",
+			content: "spec: {future: 1, backoffLimitPerIndex: 0}",
+			want:    "Job spec.backoffLimitPerIndex, Job spec.future",
+		},
+		{
+			apiVersion: "v1", kind: "PersistentVolume",
+			content: "spec: {persistentVolumeReclaimPolicy: Recycle}",
+			want:    "PersistentVolume spec.persistentVolumeReclaimPolicy",
+		},
+		{
+			apiVersion: "v1", kind: "PersistentVolume",
+			content: "spec: {persistentVolumeReclaimPolicy: Retain}",
+		},
+		{
+			apiVersion: "apps/v1", kind: "StatefulSet",
+			content: "spec: {ordinals: {start: 1, step: 2}}",
+			want:    "StatefulSet spec.ordinals.step",
+		},
+		{
+			apiVersion: "apps/v1", kind: "DaemonSet",
+			content: "spec: {template: {spec: {nodeSelector: {a: b}}}}",
+			want:    "DaemonSet spec.template.spec.nodeSelector",
+		},
+		{
+			apiVersion: "v1", kind: "Pod",
+			content: "spec: {nodeName: gone}",
+			want:    "Pod on a missing Node",
+		},
+		{
+			apiVersion: "v1", kind: "Endpoints",
+			content: "subsets: [{}]",
+			want:    "Endpoints mirroring",
+		},
+		{
+			apiVersion: "v1", kind: "PersistentVolumeClaim", hasManager: true,
+			content: "spec: {dataSource: {name: a}}",
+			want:    "PersistentVolumeClaim spec.dataSource",
+		},
 	} {
 		o := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte("{"+test.content+"}"), &o.Object); err != nil {
@@ -41,7 +75,8 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 			names = append(names, feature.Name)
 		}
 		if got := strings.Join(names, ", "); got != test.want {
-			t.Errorf("%+v: got %q", test, got)
+			t.Errorf("missing features of %s %s {%s} (hasManager: %v): got %q, want %q",
+				test.apiVersion, test.kind, test.content, test.hasManager, got, test.want)
 		}
 	}
 }

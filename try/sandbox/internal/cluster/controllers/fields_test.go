@@ -7,13 +7,31 @@ func TestEmptyIsTheSameAsNone(t *testing.T) {
 		a, b any
 		same bool
 	}{
-		{nil, 0, true}, {nil, "", true}, {nil, false, true}, {nil, fields{"a": []any{}}, true}, {nil, 1, false}, {nil, "a", false},
-		{1, int64(1), true}, {1, 1.0, true}, {1, 2.0, false}, {"1", 1, false}, {true, "true", false}, {true, true, true},
-		{fields{"a": 1}, fields{"a": 1.0, "b": ""}, true}, {fields{"a": 1}, fields{"a": 1, "b": "b"}, false}, {fields{"a": 1, "b": "b"}, fields{"a": 1}, false},
-		{[]any{fields{"a": 0}}, []any{fields{}}, true}, {[]any{1}, []any{1, 2}, false}, {[]any{1, 2}, []any{2, 1}, false}, {[]any{1}, "a", false},
+		{a: nil, b: 0, same: true},
+		{a: nil, b: "", same: true},
+		{a: nil, b: false, same: true},
+		{a: nil, b: fields{"a": []any{}}, same: true},
+		{a: nil, b: 1, same: false},
+		{a: nil, b: "a", same: false},
+		{a: 1, b: int64(1), same: true},
+		{a: 1, b: 1.0, same: true},
+		{a: 1, b: 2.0, same: false},
+		{a: "1", b: 1, same: false},
+		{a: true, b: "true", same: false},
+		{a: true, b: true, same: true},
+		{a: fields{"a": 1}, b: fields{"a": 1.0, "b": ""}, same: true},
+		{a: fields{"a": 1}, b: fields{"a": 1, "b": "b"}, same: false},
+		{a: fields{"a": 1, "b": "b"}, b: fields{"a": 1}, same: false},
+		{a: []any{fields{"a": 0}}, b: []any{fields{}}, same: true},
+		{a: []any{1}, b: []any{1, 2}, same: false},
+		{a: []any{1, 2}, b: []any{2, 1}, same: false},
+		{a: []any{1}, b: "a", same: false},
 	} {
-		if same(test.a, test.b) != test.same || same(test.b, test.a) != test.same {
-			t.Errorf("%v and %v: %v", test.a, test.b, !test.same)
+		if got := same(test.a, test.b); got != test.same {
+			t.Errorf("same(%#v, %#v): got %v, want %v", test.a, test.b, got, test.same)
+		}
+		if got := same(test.b, test.a); got != test.same {
+			t.Errorf("same(%#v, %#v): got %v, want %v", test.b, test.a, got, test.same)
 		}
 	}
 }

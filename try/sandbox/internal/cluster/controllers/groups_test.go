@@ -42,37 +42,57 @@ func (s *store) readyCounts() (counts []uint32) {
 }
 
 func labelledPod(name, container, owner string) string {
-	return fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: default, labels: {app: db}, ownerReferences: [%s]},
-  spec: {containers: [{name: %s, image: a}]}}`, name, owner, container)
+	return fmt.Sprintf(`
+apiVersion: v1
+kind: Pod
+metadata: {name: %s, namespace: default, labels: {app: db}, ownerReferences: [%s]}
+spec: {containers: [{name: %s, image: a}]}`, name, owner, container)
 }
 
 func TestPodsFormGroupsByWorkloadOwnerNameAndBudget(t *testing.T) {
 	const app = "{apiVersion: example.dev/v1, kind: App, name: main, uid: app}"
+	const budget = `
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: all, namespace: default}
+spec: {minAvailable: 6, selector: {}}`
 	s := newTimedStore(t, strings.Join([]string{
-		database, labelledPod("a", "node", app), labelledPod("b", "node", app), labelledPod("c", "exporter", app),
+		database,
+		labelledPod("a", "node", app), labelledPod("b", "node", app),
+		labelledPod("c", "exporter", app),
 		labelledPod("bare-0", "node", ""), labelledPod("bare-1", "node", ""),
-		"{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: default}, spec: {minAvailable: 6, selector: {}}}",
+		budget,
 	}, "\n---\n"))
 	s.options.Disabled = map[string]bool{garbageCollector.name: true}
 	s.readyCounts()
 	want := []string{
-		"example.dev/App main(node) 2/0", "/Pod bare-*(node) 2/0", "example.dev/App main(exporter) 1/0", "apps/StatefulSet db() 3/0",
+		"example.dev/App main(node) 2/0",
+		"/Pod bare-*(node) 2/0",
+		"example.dev/App main(exporter) 1/0",
+		"apps/StatefulSet db() 3/0",
 		"policy/PodDisruptionBudget all() 8/6",
 	}
 	if got := textsOf(PodGroups(s.all())); !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("groups:\n got %q\nwant %q", got, want)
 	}
 	for _, c := range []struct {
 		pod, actor string
 		want       []string
 	}{
-		{"a", "", []string{"example.dev/App main(node) 1/0", "policy/PodDisruptionBudget all() 7/6"}},
-		{"a", "", nil}, // it is terminating already
-		{"b", "", []string{"example.dev/App main(node) 0/0", "policy/PodDisruptionBudget all() 6/6"}},
+		{
+			pod:  "a",
+			want: []string{"example.dev/App main(node) 1/0", "policy/PodDisruptionBudget all() 7/6"},
+		},
+		{pod: "a", want: nil}, // it is terminating already
+		{
+			pod:  "b",
+			want: []string{"example.dev/App main(node) 0/0", "policy/PodDisruptionBudget all() 6/6"},
+		},
 	} {
 		key := "Pod/default/" + c.pod
-		if got := textsOf(s.disruptedBy(key, c.actor, func() { s.remove(key) })); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q", c.pod, got)
+		got := textsOf(s.disruptedBy(key, c.actor, func() { s.remove(key) }))
+		if !slices.Equal(got, c.want) {
+			t.Errorf("groups disrupted by deleting %s: got %q, want %q", key, got, c.want)
 		}
 	}
 }
@@ -85,22 +105,29 @@ func TestADeploymentIsOneGroupAcrossItsReplicaSets(t *testing.T) {
 	} {
 		s := newTimedStore(t, strings.Replace(web, "replicas: 2", "replicas: 2\n  strategy: "+strategy, 1))
 		s.readyCounts()
-		s.apply("{kind: Deployment, metadata: {name: web, namespace: default}, spec: {template: {metadata: {annotations: {a: b}}}}}")
+		s.apply(`
+kind: Deployment
+metadata: {name: web, namespace: default}
+spec: {template: {metadata: {annotations: {a: b}}}}`)
 		if got := s.readyCounts(); !slices.Equal(got, want) {
-			t.Errorf("%s: %v", strategy, got)
+			t.Errorf("%s: ready Pods during a rollout: got %v, want %v", strategy, got, want)
 		}
 		s.remove("Deployment/default/web")
-		if got := s.readyCounts(); !slices.Equal(got, []uint32{1, 0}) {
-			t.Errorf("%s, after a deletion: %v", strategy, got)
+		if got, want := s.readyCounts(), []uint32{1, 0}; !slices.Equal(got, want) {
+			t.Errorf("%s: ready Pods during a deletion: got %v, want %v", strategy, got, want)
 		}
 	}
 }
 
 func TestOverlappingUpdatesOfAStatefulSetDisruptOnePodAtATime(t *testing.T) {
 	for _, policy := range []string{"OrderedReady", "Parallel"} {
-		s := newTimedStore(t, strings.Replace(database, "replicas: 3", "replicas: 3\n  podManagementPolicy: "+policy, 1))
+		s := newTimedStore(t,
+			strings.Replace(database, "replicas: 3", "replicas: 3\n  podManagementPolicy: "+policy, 1))
 		update := func(value string) {
-			s.apply("{kind: StatefulSet, metadata: {name: db, namespace: default}, spec: {template: {metadata: {annotations: {a: " + value + "}}}}}")
+			s.apply(`
+kind: StatefulSet
+metadata: {name: db, namespace: default}
+spec: {template: {metadata: {annotations: {a: ` + value + `}}}}`)
 		}
 		s.readyCounts()
 		update("b")
@@ -110,11 +137,11 @@ func TestOverlappingUpdatesOfAStatefulSetDisruptOnePodAtATime(t *testing.T) {
 		}
 		update("c")
 		if got := s.readyCounts(); len(got) == 0 || slices.Min(got) != 2 {
-			t.Errorf("%s: %v", policy, got)
+			t.Errorf("%s: ready Pods during the updates: got %v, want a minimum of 2", policy, got)
 		}
 		s.apply("{kind: StatefulSet, metadata: {name: db, namespace: default}, spec: {replicas: 0}}")
-		if got := s.readyCounts(); !slices.Equal(got, []uint32{2, 1, 0}) {
-			t.Errorf("%s, after a scale to zero: %v", policy, got)
+		if got, want := s.readyCounts(), []uint32{2, 1, 0}; !slices.Equal(got, want) {
+			t.Errorf("%s: ready Pods during a scale to zero: got %v, want %v", policy, got, want)
 		}
 	}
 }

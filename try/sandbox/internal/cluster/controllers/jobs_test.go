@@ -23,26 +23,79 @@ func TestAJobEndsAsItsPodsDo(t *testing.T) {
 		status             string
 		pods               int
 	}{
-		{"once", "completions: 1, parallelism: 1", "Never", 0, "{succeeded: 1, active: 0, conditions: [{type: SuccessCriteriaMet}, {type: Complete, reason: CompletionsReached}]}", 1},
-		{"five times, two at once", "completions: 5, parallelism: 2", "Never", 0, "{succeeded: 5, conditions: [{}, {type: Complete}]}", 5},
-		{"until one of three succeeds", "parallelism: 3", "Never", 0, "{succeeded: 3, conditions: [{}, {type: Complete}]}", 3},
-		{"at the second try", "backoffLimit: 1", "Never", 1, "{succeeded: 1, failed: 1, conditions: [{}, {type: Complete}]}", 2},
-		{"never", "backoffLimit: 1", "Never", 3, "{succeeded: 0, failed: 2, conditions: [{type: FailureTarget}, {type: Failed, reason: BackoffLimitExceeded}]}", 2},
-		{"at the second try of its Pod", "backoffLimit: 3", "OnFailure", 1, "{succeeded: 1, failed: 0, conditions: [{}, {type: Complete}]}", 1},
-		{"never, with its Pod deleted", "backoffLimit: 2", "OnFailure", 3, "{failed: 1, conditions: [{}, {type: Failed, reason: BackoffLimitExceeded}]}", 0},
-		{"suspended", "suspend: true", "Never", 0, "{succeeded: 0, startTime: null, conditions: [{type: Suspended, status: 'True'}]}", 0},
-		{"by index", "completions: 4, parallelism: 2, completionMode: Indexed", "Never", 1, "{succeeded: 4, failed: 1, completedIndexes: 0-3, conditions: [{}, {type: Complete}]}", 5},
+		{
+			name: "once", spec: "completions: 1, parallelism: 1", policy: "Never",
+			status: `
+  succeeded: 1
+  active: 0
+  conditions: [{type: SuccessCriteriaMet}, {type: Complete, reason: CompletionsReached}]`,
+			pods: 1,
+		},
+		{
+			name: "five times, two at once", spec: "completions: 5, parallelism: 2", policy: "Never",
+			status: "{succeeded: 5, conditions: [{}, {type: Complete}]}",
+			pods:   5,
+		},
+		{
+			name: "until one of three succeeds", spec: "parallelism: 3", policy: "Never",
+			status: "{succeeded: 3, conditions: [{}, {type: Complete}]}",
+			pods:   3,
+		},
+		{
+			name: "at the second try", spec: "backoffLimit: 1", policy: "Never",
+			failures: 1,
+			status:   "{succeeded: 1, failed: 1, conditions: [{}, {type: Complete}]}",
+			pods:     2,
+		},
+		{
+			name: "never", spec: "backoffLimit: 1", policy: "Never",
+			failures: 3,
+			status: `
+  succeeded: 0
+  failed: 2
+  conditions: [{type: FailureTarget}, {type: Failed, reason: BackoffLimitExceeded}]`,
+			pods: 2,
+		},
+		{
+			name: "at the second try of its Pod", spec: "backoffLimit: 3", policy: "OnFailure",
+			failures: 1,
+			status:   "{succeeded: 1, failed: 0, conditions: [{}, {type: Complete}]}",
+			pods:     1,
+		},
+		{
+			name: "never, with its Pod deleted", spec: "backoffLimit: 2", policy: "OnFailure",
+			failures: 3,
+			status:   "{failed: 1, conditions: [{}, {type: Failed, reason: BackoffLimitExceeded}]}",
+			pods:     0,
+		},
+		{
+			name: "suspended", spec: "suspend: true", policy: "Never",
+			status: "{succeeded: 0, startTime: null, conditions: [{type: Suspended, status: 'True'}]}",
+			pods:   0,
+		},
+		{
+			name: "by index",
+			spec: "completions: 4, parallelism: 2, completionMode: Indexed", policy: "Never",
+			failures: 1,
+			status: `
+  succeeded: 4
+  failed: 1
+  completedIndexes: 0-3
+  conditions: [{}, {type: Complete}]`,
+			pods: 5,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, jobWith(test.spec, test.policy))
 			s.failFirst(test.failures)
 			s.settle()
 			s.expect("Job/", "status: "+test.status)
-			if pods := s.keys("Pod/"); len(pods) != test.pods {
-				t.Error(pods)
-			}
+			s.expectCount("Pods of the Job", "Pod/", test.pods)
 			for _, key := range s.keys("Pod/") {
-				s.expect(key, "metadata: {finalizers: [], labels: {job-name: once, batch.kubernetes.io/job-name: once}}")
+				s.expect(key, `
+metadata:
+  finalizers: []
+  labels: {job-name: once, batch.kubernetes.io/job-name: once}`)
 			}
 		})
 	}
@@ -53,13 +106,13 @@ func TestAFinishedJobGoesWhenItsTimeIsOver(t *testing.T) {
 	s.settle()
 	s.options.Now = begin.Add(59 * time.Second)
 	s.settle()
-	if len(s.keys("Job/")) != 1 {
-		t.Fatal("too early")
+	if jobs := s.keys("Job/"); len(jobs) != 1 {
+		t.Fatalf("Jobs a second before the TTL ends: got %q, want 1", jobs)
 	}
 	s.options.Now = begin.Add(time.Minute)
 	s.settle()
 	if left := append(s.keys("Job/"), s.keys("Pod/")...); len(left) > 0 {
-		t.Error(left)
+		t.Errorf("Jobs and Pods when the TTL ends: got %q, want none", left)
 	}
 }
 
@@ -72,6 +125,6 @@ func TestAJobDoesNotReuseTheNameOfAHiddenPod(t *testing.T) {
 	s.options.Hidden = func() []*unstructured.Unstructured { return []*unstructured.Unstructured{pod} }
 	s.settle()
 	if pods := s.keys("Pod/"); len(pods) != 1 || pods[0] == taken {
-		t.Error(pods)
+		t.Errorf("Pods: got %q, want one other than %q", pods, taken)
 	}
 }

@@ -25,11 +25,25 @@ func TestADeploymentGetsReadyPodsThatItsServiceFinds(t *testing.T) {
 	s.settle()
 	s.expect("Deployment/default/web", `
 metadata: {annotations: {deployment.kubernetes.io/revision: "1"}}
-status: {replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2, conditions: [{type: Available, status: "True"}, {type: Progressing, reason: NewReplicaSetAvailable}]}`)
+status:
+  replicas: 2
+  updatedReplicas: 2
+  readyReplicas: 2
+  availableReplicas: 2
+  conditions:
+  - {type: Available, status: "True"}
+  - {type: Progressing, reason: NewReplicaSetAvailable}`)
 	s.expect("ReplicaSet/", `{spec: {replicas: 2}, status: {replicas: 2, readyReplicas: 2}}`)
-	s.expect("Endpoints/", `{metadata: {name: web, labels: {team: blue}}, subsets: [{addresses: [{targetRef: {kind: Pod}}, {}], ports: [{port: 8080, protocol: TCP}]}]}`)
+	s.expect("Endpoints/", `
+metadata: {name: web, labels: {team: blue}}
+subsets:
+- addresses: [{targetRef: {kind: Pod}}, {}]
+  ports: [{port: 8080, protocol: TCP}]`)
 	s.expect("EndpointSlice/", `
-metadata: {generateName: web-, labels: {kubernetes.io/service-name: web, team: blue}, ownerReferences: [{kind: Service, name: web, controller: true}]}
+metadata:
+  generateName: web-
+  labels: {kubernetes.io/service-name: web, team: blue}
+  ownerReferences: [{kind: Service, name: web, controller: true}]
 addressType: IPv4
 endpoints: [{conditions: {ready: true, serving: true}}, {conditions: {ready: true}}]`)
 	for _, key := range s.keys("Pod/") {
@@ -45,10 +59,10 @@ func TestANewGenerationAloneIsNoEffect(t *testing.T) {
 	act := w.patch(w.find(configMapKind, "default", "a"), fields{"data": fields{"a": "b"}})
 	s.store("ConfigMap/default/a", merge(s.one("ConfigMap/"), fields{"metadata": fields{"generation": 2}}))
 	if act.HadEffect(s.all()) {
-		t.Error("a discarded patch had an effect")
+		t.Error("HadEffect of a discarded patch: got true, want false")
 	}
 	s.store("ConfigMap/default/a", merge(s.one("ConfigMap/"), fields{"data": fields{"a": "b"}}))
 	if !act.HadEffect(s.all()) {
-		t.Error("an applied patch had no effect")
+		t.Error("HadEffect of an applied patch: got false, want true")
 	}
 }

@@ -31,7 +31,7 @@ func (s *store) settleOverTime(onAct func(*Act)) (seconds []int) {
 			seconds = append(seconds, int(s.options.Now.Sub(began)/time.Second))
 		}
 	}
-	s.t.Fatal("the cluster never rests")
+	s.t.Fatal("the cluster has not converged after 600 steps")
 	return nil
 }
 
@@ -42,7 +42,8 @@ func newTimedStore(t *testing.T, manifests string) *store {
 }
 
 func TestAPodIsPendingAndThenWaitsForItsProbes(t *testing.T) {
-	s := newTimedStore(t, strings.Replace(podWith("restartPolicy: Always"), "name: main,", "name: main, readinessProbe: {tcpSocket: {port: 1}},", 1))
+	s := newTimedStore(t, strings.Replace(podWith("restartPolicy: Always"),
+		"name: main,", "name: main, readinessProbe: {tcpSocket: {port: 1}},", 1))
 	const started = "state: {running: {startedAt: '2026-01-01T00:00:10Z'}}"
 	for _, at := range []struct {
 		seconds time.Duration
@@ -52,7 +53,9 @@ func TestAPodIsPendingAndThenWaitsForItsProbes(t *testing.T) {
 		{9, "{containerStatuses: null}"},
 		{10, "{phase: Running, containerStatuses: [{ready: false, " + started + "}]}"},
 		{19, "{conditions: [{}, {}, {}, {status: 'False'}, {type: Ready, status: 'False'}]}"},
-		{20, "{conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'True'}], containerStatuses: [{ready: true, " + started + "}]}"},
+		{20, `
+  conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'True'}]
+  containerStatuses: [{ready: true, ` + started + `}]`},
 	} {
 		s.options.Now = begin.Add(at.seconds * time.Second)
 		s.settle()
@@ -62,8 +65,8 @@ func TestAPodIsPendingAndThenWaitsForItsProbes(t *testing.T) {
 
 func TestAPodWithoutProbesTakesOnePeriod(t *testing.T) {
 	s := newTimedStore(t, podWith("restartPolicy: Always"))
-	if waits := s.settleOverTime(s.do); !slices.Equal(waits, []int{10}) {
-		t.Error(waits)
+	if got, want := s.settleOverTime(s.do), []int{10}; !slices.Equal(got, want) {
+		t.Errorf("seconds at which waits end: got %v, want %v", got, want)
 	}
 	s.expect("Pod/", "status: {phase: Running}")
 }
@@ -77,15 +80,22 @@ func TestATerminatingPodLastsAtMostItsGracePeriod(t *testing.T) {
 		s := newTimedStore(t, podWith(spec))
 		s.settleOverTime(s.do)
 		s.remove("Pod/default/one")
-		if waits := s.settleOverTime(s.do); !slices.Equal(waits, want) || len(s.keys("Pod/")) > 0 {
-			t.Errorf("%s: %v, %v", spec, waits, s.keys("Pod/"))
+		if got := s.settleOverTime(s.do); !slices.Equal(got, want) {
+			t.Errorf("%s: seconds at which waits end: got %v, want %v", spec, got, want)
 		}
+		s.expectCount(spec+": Pods after the deletion", "Pod/", 0)
 	}
 }
 
 func TestATerminatingPodStaysReadyButGetsNoTraffic(t *testing.T) {
-	const service = "{apiVersion: v1, kind: Service, metadata: {name: web, namespace: default}, spec: {selector: {a: b}, ports: [{port: 80}]}}"
-	s := newTimedStore(t, strings.Replace(podWith("restartPolicy: Always"), "name: one,", "name: one, labels: {a: b},", 1)+"\n---\n"+service)
+	const service = `
+apiVersion: v1
+kind: Service
+metadata: {name: web, namespace: default}
+spec: {selector: {a: b}, ports: [{port: 80}]}`
+	pod := strings.Replace(podWith("restartPolicy: Always"),
+		"name: one,", "name: one, labels: {a: b},", 1)
+	s := newTimedStore(t, pod+"\n---\n"+service)
 	s.settleOverTime(s.do)
 	s.remove("Pod/default/one")
 	s.settle()
@@ -95,8 +105,8 @@ func TestATerminatingPodStaysReadyButGetsNoTraffic(t *testing.T) {
 
 func TestAOneOffPodRunsForAWhileUnlessItKeepsRunning(t *testing.T) {
 	s := newTimedStore(t, podWith("restartPolicy: Never"))
-	if seconds := s.settleOverTime(s.do); !slices.Equal(seconds, []int{10, 40}) {
-		t.Error(seconds)
+	if got, want := s.settleOverTime(s.do), []int{10, 40}; !slices.Equal(got, want) {
+		t.Errorf("seconds at which waits end: got %v, want %v", got, want)
 	}
 	s.expect("Pod/", "status: {phase: Succeeded}")
 
@@ -113,9 +123,7 @@ func TestAJobReplacesATerminatingPodAsItsPolicySays(t *testing.T) {
 		s.settleOverTime(s.do)
 		s.remove(s.keys("Pod/")[0])
 		s.settle()
-		if pods := s.keys("Pod/"); len(pods) != want {
-			t.Error(policy, pods)
-		}
+		s.expectCount("Pods with the policy "+policy, "Pod/", want)
 	}
 }
 

@@ -11,7 +11,11 @@ import (
 )
 
 func podWith(spec string) string {
-	return "{apiVersion: v1, kind: Pod, metadata: {name: one, namespace: default}, spec: {containers: [{name: main, image: 'main:1'}], " + spec + "}}"
+	return `
+apiVersion: v1
+kind: Pod
+metadata: {name: one, namespace: default}
+spec: {containers: [{name: main, image: 'main:1'}], ` + spec + `}`
 }
 
 // imageIs matches Pods by container image.
@@ -37,18 +41,49 @@ func (s *store) failFirst(failures int) {
 	}
 }
 
+const twoInitContainers = `initContainers: [
+  {name: before, image: b},
+  {name: sidecar, image: b, restartPolicy: Always}]`
+
 func TestAPodEndsAsItsPolicySays(t *testing.T) {
 	for _, test := range []struct {
 		name, spec string
 		failures   int
 		status     string
 	}{
-		{"runs on", "restartPolicy: Always", 0, "{phase: Running, containerStatuses: [{ready: true, state: {running: {}}}]}"},
-		{"succeeds", "restartPolicy: Never", 0, "{phase: Succeeded, containerStatuses: [{ready: false, state: {terminated: {exitCode: 0, reason: Completed}}}]}"},
-		{"fails", "restartPolicy: Never", 1, "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1, reason: Error}}}]}"},
-		{"tries again and again", "restartPolicy: OnFailure", 99, "{phase: Running, containerStatuses: [{restartCount: 12, state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 1}}}]}"},
-		{"has init containers", "restartPolicy: Always, initContainers: [{name: before, image: b}, {name: sidecar, image: b, restartPolicy: Always}]", 0,
-			"{phase: Running, initContainerStatuses: [{name: before, state: {terminated: {exitCode: 0}}}, {name: sidecar, state: {running: {}}}]}"},
+		{
+			name: "runs on", spec: "restartPolicy: Always",
+			status: "{phase: Running, containerStatuses: [{ready: true, state: {running: {}}}]}",
+		},
+		{
+			name: "succeeds", spec: "restartPolicy: Never",
+			status: `
+  phase: Succeeded
+  containerStatuses: [{ready: false, state: {terminated: {exitCode: 0, reason: Completed}}}]`,
+		},
+		{
+			name: "fails", spec: "restartPolicy: Never", failures: 1,
+			status: `
+  phase: Failed
+  containerStatuses: [{state: {terminated: {exitCode: 1, reason: Error}}}]`,
+		},
+		{
+			name: "tries again and again", spec: "restartPolicy: OnFailure", failures: 99,
+			status: `
+  phase: Running
+  containerStatuses:
+  - restartCount: 12
+    state: {waiting: {reason: CrashLoopBackOff}}
+    lastState: {terminated: {exitCode: 1}}`,
+		},
+		{
+			name: "has init containers", spec: "restartPolicy: Always, " + twoInitContainers,
+			status: `
+  phase: Running
+  initContainerStatuses:
+  - {name: before, state: {terminated: {exitCode: 0}}}
+  - {name: sidecar, state: {running: {}}}`,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, podWith(test.spec))
@@ -60,21 +95,29 @@ func TestAPodEndsAsItsPolicySays(t *testing.T) {
 }
 
 func TestInitContainersKeepTheirTimes(t *testing.T) {
-	s := newStore(t, podWith("restartPolicy: Never, initContainers: [{name: before, image: b}, {name: sidecar, image: b, restartPolicy: Always}]"))
+	s := newStore(t, podWith("restartPolicy: Never, "+twoInitContainers))
 	for at(s.one("Pod/"), "status", "phase") != "Running" {
 		act, _ := Next(s.all(), s.options)
 		s.do(act)
 	}
 	s.options.Now = begin.Add(time.Hour)
 	s.settle()
-	s.expect("Pod/", fmt.Sprintf(`status: {phase: Succeeded, initContainerStatuses: [{state: {terminated: {startedAt: %[1]q, finishedAt: %[1]q}}}, {state: {terminated: {startedAt: %[1]q, finishedAt: %[2]q}}}]}`,
+	s.expect("Pod/", fmt.Sprintf(`
+status:
+  phase: Succeeded
+  initContainerStatuses:
+  - state: {terminated: {startedAt: %[1]q, finishedAt: %[1]q}}
+  - state: {terminated: {startedAt: %[1]q, finishedAt: %[2]q}}`,
 		begin.Format(time.RFC3339), s.options.Now.Format(time.RFC3339)))
 }
 
 func TestAPodMayFailOnRequest(t *testing.T) {
 	for policy, status := range map[string]string{
-		"Always": "{phase: Running, conditions: [{}, {}, {}, {type: ContainersReady, status: 'False'}, {type: Ready, status: 'False'}], containerStatuses: [{restartCount: 1, state: {waiting: {reason: CrashLoopBackOff}}}]}",
-		"Never":  "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1}}}]}",
+		"Always": `
+  phase: Running
+  conditions: [{}, {}, {}, {type: ContainersReady, status: 'False'}, {type: Ready, status: 'False'}]
+  containerStatuses: [{restartCount: 1, state: {waiting: {reason: CrashLoopBackOff}}}]`,
+		"Never": "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1}}}]}",
 	} {
 		s := newStore(t, podWith("restartPolicy: "+policy))
 		s.options.PodFails = imageIs("main:1")
@@ -84,29 +127,81 @@ func TestAPodMayFailOnRequest(t *testing.T) {
 }
 
 func TestAPodWaitsForWhatItIsGiven(t *testing.T) {
-	const secret = "{apiVersion: v1, kind: Secret, metadata: {name: given, namespace: default}, data: {key: eA==}}"
+	const secret = `
+apiVersion: v1
+kind: Secret
+metadata: {name: given, namespace: default}
+data: {key: eA==}`
 	for _, test := range []struct {
 		name, spec, given, phase string
 	}{
-		{"a Secret as volume", "volumes: [{name: v, secret: {secretName: given}}]", secret, "Running"},
-		{"a key of it", "volumes: [{name: v, secret: {secretName: given, items: [{key: key, path: p}]}}]", secret, "Running"},
-		{"a key that it lacks", "volumes: [{name: v, secret: {secretName: given, items: [{key: other, path: p}]}}]", secret, "Pending"},
-		{"a projected Secret", "volumes: [{name: v, projected: {sources: [{secret: {name: given}}]}}]", secret, "Running"},
-		{"a variable", "initContainers: [{name: i, image: i, env: [{name: E, valueFrom: {secretKeyRef: {name: given, key: key}}}]}]", secret, "Running"},
-		{"all as variables", "initContainers: [{name: i, image: i, envFrom: [{secretRef: {name: given}}]}]", secret, "Running"},
-		{"a claim", "volumes: [{name: v, persistentVolumeClaim: {claimName: given}}]", strings.Replace(claim(""), "name: c,", "name: given,", 1), "Running"},
-		{"a readiness gate", "readinessGates: [{conditionType: example.com/open}]", "{kind: Pod, metadata: {name: one, namespace: default}, status: {conditions: [{type: example.com/open, status: 'True'}]}}", "Running"},
+		{
+			name:  "a Secret as volume",
+			spec:  "volumes: [{name: v, secret: {secretName: given}}]",
+			given: secret,
+			phase: "Running",
+		},
+		{
+			name:  "a key of it",
+			spec:  "volumes: [{name: v, secret: {secretName: given, items: [{key: key, path: p}]}}]",
+			given: secret,
+			phase: "Running",
+		},
+		{
+			name:  "a key that it lacks",
+			spec:  "volumes: [{name: v, secret: {secretName: given, items: [{key: other, path: p}]}}]",
+			given: secret,
+			phase: "Pending",
+		},
+		{
+			name:  "a projected Secret",
+			spec:  "volumes: [{name: v, projected: {sources: [{secret: {name: given}}]}}]",
+			given: secret,
+			phase: "Running",
+		},
+		{
+			name: "a variable",
+			spec: `initContainers: [
+  {name: i, image: i, env: [{name: E, valueFrom: {secretKeyRef: {name: given, key: key}}}]}]`,
+			given: secret,
+			phase: "Running",
+		},
+		{
+			name:  "all as variables",
+			spec:  "initContainers: [{name: i, image: i, envFrom: [{secretRef: {name: given}}]}]",
+			given: secret,
+			phase: "Running",
+		},
+		{
+			name:  "a claim",
+			spec:  "volumes: [{name: v, persistentVolumeClaim: {claimName: given}}]",
+			given: strings.Replace(claim(""), "name: c,", "name: given,", 1),
+			phase: "Running",
+		},
+		{
+			name: "a readiness gate",
+			spec: "readinessGates: [{conditionType: example.com/open}]",
+			given: `
+kind: Pod
+metadata: {name: one, namespace: default}
+status: {conditions: [{type: example.com/open, status: 'True'}]}`,
+			phase: "Running",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, podWith(test.spec))
 			s.settle()
 			if pod := newObject(&unstructured.Unstructured{Object: s.one("Pod/")}); ready(pod) {
-				t.Error("it did not wait")
+				t.Error("Pod is ready without its dependency: got true, want false")
 			}
 			s.apply(test.given)
 			s.settle()
-			if pod := newObject(&unstructured.Unstructured{Object: s.one("Pod/")}); phase(pod) != test.phase || ready(pod) != (test.phase == "Running") {
-				t.Errorf("it is %s, ready: %v", phase(pod), ready(pod))
+			pod := newObject(&unstructured.Unstructured{Object: s.one("Pod/")})
+			if got := phase(pod); got != test.phase {
+				t.Errorf("phase: got %q, want %q", got, test.phase)
+			}
+			if got, want := ready(pod), test.phase == "Running"; got != want {
+				t.Errorf("Pod is ready: got %v, want %v", got, want)
 			}
 		})
 	}
@@ -118,7 +213,7 @@ func TestAPodWaitsForWhatItIsGiven(t *testing.T) {
 func TestAKeyWithoutAValueExists(t *testing.T) {
 	secret := &object{all: fields{"data": fields{"key": nil}}}
 	if missing := missingKey(secret, fields{"key": "key"}); missing != "" {
-		t.Errorf("it lacks %s", missing)
+		t.Errorf("missing key: got %q, want none", missing)
 	}
 }
 
@@ -130,14 +225,13 @@ func TestADeletedPodIsRemovedByTheKubelet(t *testing.T) {
 	s.settle()
 	s.expect("Pod/", "{metadata: {deletionGracePeriodSeconds: null}, status: {phase: Failed}}")
 	s.apply("{kind: Pod, metadata: {name: one, namespace: default, finalizers: []}}")
-	if pods := s.keys("Pod/"); len(pods) > 0 {
-		t.Error(pods)
-	}
+	s.expectCount("Pods after the finalizer's removal", "Pod/", 0)
 	s = newStore(t, podWith("restartPolicy: Always"))
 	s.settle()
 	s.remove("Pod/default/one")
 	s.settle()
-	if acts := strings.Join(s.acts, "\n"); acts != "kubelet: delete Pod/default/one" || len(s.keys("Pod/")) > 0 {
-		t.Error(acts)
+	if got, want := strings.Join(s.acts, "\n"), "kubelet: delete Pod/default/one"; got != want {
+		t.Errorf("requests after the deletion: got %q, want %q", got, want)
 	}
+	s.expectCount("Pods after the deletion", "Pod/", 0)
 }

@@ -23,7 +23,7 @@ func (s *store) settleWithout(prefix string) {
 			s.do(act)
 		}
 	}
-	s.t.Fatal("the cluster never rests")
+	s.t.Fatal("the cluster has not converged after 600 steps")
 }
 
 func TestAPostponedRequestHoldsUpNoOtherWorkload(t *testing.T) {
@@ -61,7 +61,7 @@ func TestAPostponedDeletionHoldsUpNoOtherGarbage(t *testing.T) {
 	s := newStore(t, owned("first", "a", gone)+owned("second", "a", gone))
 	s.settleWithout("first")
 	if got, want := fmt.Sprint(s.keys("ConfigMap/")), "[ConfigMap/a/first]"; got != want {
-		t.Errorf("what is left is %s, want %s", got, want)
+		t.Errorf("remaining ConfigMaps: got %s, want %s", got, want)
 	}
 }
 

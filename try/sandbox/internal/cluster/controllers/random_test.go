@@ -18,7 +18,11 @@ metadata: {name: default}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: agent, namespace: default}
-spec: {selector: {matchLabels: {app: agent}}, template: {metadata: {labels: {app: agent}}, spec: {containers: [{name: agent, image: 'agent:1'}]}}}
+spec:
+  selector: {matchLabels: {app: agent}}
+  template:
+    metadata: {labels: {app: agent}}
+    spec: {containers: [{name: agent, image: 'agent:1'}]}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -40,7 +44,8 @@ func TestRandomHistoriesConverge(t *testing.T) {
 	for seed := range int64(25) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewSource(seed))
-			s := newStore(t, strings.Join([]string{workloads, web, database, jobWith("completions: 2, parallelism: 2", "Never")}, "\n---\n"))
+			job := jobWith("completions: 2, parallelism: 2", "Never")
+			s := newStore(t, strings.Join([]string{workloads, web, database, job}, "\n---\n"))
 			history := []string{}
 			for range 5 {
 				for range random.Intn(40) {
@@ -68,11 +73,17 @@ func (s *store) disturb(random *rand.Rand) string {
 	switch change := random.Intn(3); {
 	case scalable && change == 0:
 		replicas := random.Intn(4)
-		s.apply(fmt.Sprintf("{kind: %s, metadata: {name: %s, namespace: default}, spec: {replicas: %d}}", kind, name, replicas))
+		s.apply(fmt.Sprintf(`
+kind: %s
+metadata: {name: %s, namespace: default}
+spec: {replicas: %d}`, kind, name, replicas))
 		return fmt.Sprint("scale ", key, " to ", replicas)
 	case scalable && change == 1:
 		image := random.Intn(3)
-		s.apply(fmt.Sprintf("{kind: %s, metadata: {name: %s, namespace: default}, spec: {template: {spec: {containers: [{name: %s, image: 'other:%d'}]}}}}", kind, name, name, image))
+		s.apply(fmt.Sprintf(`
+kind: %s
+metadata: {name: %s, namespace: default}
+spec: {template: {spec: {containers: [{name: %s, image: 'other:%d'}]}}}`, kind, name, name, image))
 		return fmt.Sprint("change the image of ", key, " to ", image)
 	case kind == "Namespace" && change < 2:
 		return "nothing"
@@ -94,32 +105,36 @@ func (s *store) expectConverged() {
 		stored := s.objects[key]
 		status, spec := part(stored, "status"), part(stored, "spec")
 		if text(stored, "metadata", "deletionTimestamp") != "" && !inUse(w, key) {
-			s.t.Errorf("%s is still being deleted", key)
+			s.t.Errorf("%s is terminating and unused, want it removed", key)
 		}
 		for _, owner := range list(stored, "metadata", "ownerReferences") {
 			if !uids[text(owner, "uid")] {
-				s.t.Errorf("%s has an owner that is gone", key)
+				s.t.Errorf("%s has the missing owner %v, want only existing owners", key, owner)
 			}
 		}
 		switch text(stored, "kind") {
 		case "Deployment", "StatefulSet":
-			if wanted := number(1, spec, "replicas"); number(0, status, "readyReplicas") != wanted || number(0, status, "updatedReplicas") != wanted || number(0, status, "replicas") != wanted {
-				s.t.Errorf("%s has a status of %v", key, status)
+			want := number(1, spec, "replicas")
+			for _, field := range []string{"readyReplicas", "updatedReplicas", "replicas"} {
+				if got := number(0, status, field); got != want {
+					s.t.Errorf("%s: status.%s: got %d, want %d", key, field, got, want)
+				}
 			}
-			if !same(at(status, "observedGeneration"), at(stored, "metadata", "generation")) {
-				s.t.Errorf("%s has a status that is out of date", key)
+			observed, generation := at(status, "observedGeneration"), at(stored, "metadata", "generation")
+			if !same(observed, generation) {
+				s.t.Errorf("%s: observedGeneration: got %v, want %v", key, observed, generation)
 			}
 		case "Job":
 			if !isTrue(newObject(&unstructured.Unstructured{Object: stored}), "Complete") {
-				s.t.Errorf("%s is not complete", key)
+				s.t.Errorf("%s: conditions: got %v, want Complete", key, at(status, "conditions"))
 			}
 		case "Pod":
 			if phase := text(status, "phase"); phase != "Running" && phase != "Succeeded" {
-				s.t.Errorf("%s is %s", key, phase)
+				s.t.Errorf("%s: phase: got %q, want Running or Succeeded", key, phase)
 			}
 		case "PersistentVolumeClaim", "PersistentVolume":
-			if text(status, "phase") != "Bound" {
-				s.t.Errorf("%s is %s", key, text(status, "phase"))
+			if phase := text(status, "phase"); phase != "Bound" {
+				s.t.Errorf("%s: phase: got %q, want Bound", key, phase)
 			}
 		}
 	}
@@ -132,7 +147,8 @@ func inUse(w *state, key string) bool {
 	case "PersistentVolumeClaim":
 		return used(w, w.find(claimKind, "default", name), true)
 	case "PersistentVolume":
-		return w.find(claimKind, "default", text(w.find(volumeKind, "", name).all, "spec", "claimRef", "name")) != nil
+		claimName := text(w.find(volumeKind, "", name).all, "spec", "claimRef", "name")
+		return w.find(claimKind, "default", claimName) != nil
 	}
 	return false
 }

@@ -24,37 +24,75 @@ spec:
 
 // acted returns the requests for Pods themselves, in order.
 func (s *store) acted(who string) []string {
-	return slices.DeleteFunc(slices.Clone(s.acts), func(act string) bool { return !strings.HasPrefix(act, who) || !strings.Contains(act, "Pod/") })
+	return slices.DeleteFunc(slices.Clone(s.acts), func(act string) bool {
+		return !strings.HasPrefix(act, who) || !strings.Contains(act, "Pod/")
+	})
 }
 
 func TestAStatefulSetMakesPodsInOrderWithClaims(t *testing.T) {
 	s := newStore(t, database)
 	s.settle()
-	if acts := strings.Join(s.acted("statefulset"), "\n"); acts != `statefulset controller: create Pod/default/db-0
-statefulset controller: create Pod/default/db-1
-statefulset controller: create Pod/default/db-2` {
-		t.Error(acts)
+	want := []string{
+		"statefulset controller: create Pod/default/db-0",
+		"statefulset controller: create Pod/default/db-1",
+		"statefulset controller: create Pod/default/db-2",
+	}
+	if got := s.acted("statefulset"); !slices.Equal(got, want) {
+		t.Errorf("requests for Pods:\n got %q\nwant %q", got, want)
 	}
 	revision := text(s.one("ControllerRevision/"), "metadata", "name")
 	s.expect("Pod/default/db-1", `
-metadata: {labels: {app: db, statefulset.kubernetes.io/pod-name: db-1, apps.kubernetes.io/pod-index: "1", controller-revision-hash: `+revision+`}}
-spec: {hostname: db-1, subdomain: db, volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-1}}]}`)
+metadata:
+  labels:
+    app: db
+    statefulset.kubernetes.io/pod-name: db-1
+    apps.kubernetes.io/pod-index: "1"
+    controller-revision-hash: `+revision+`
+spec:
+  hostname: db-1
+  subdomain: db
+  volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-1}}]`)
 	s.expect("PersistentVolumeClaim/default/data-db-1", `
 metadata: {labels: {app: db, tier: null, disk: fast}, finalizers: [kubernetes.io/pvc-protection]}
 status: {phase: Bound, capacity: {storage: 1Gi}}`)
-	s.expect("StatefulSet/", `status: {replicas: 3, readyReplicas: 3, currentReplicas: 3, updatedReplicas: 3, observedGeneration: 1, currentRevision: `+revision+`, updateRevision: `+revision+`}`)
+	s.expect("StatefulSet/", `
+status:
+  replicas: 3
+  readyReplicas: 3
+  currentReplicas: 3
+  updatedReplicas: 3
+  observedGeneration: 1
+  currentRevision: `+revision+`
+  updateRevision: `+revision)
 }
 
 func TestAStatefulSetFollowsItsTemplate(t *testing.T) {
 	for _, test := range []struct{ name, strategy, images string }{
-		{"all", "{type: RollingUpdate, rollingUpdate: {partition: 0}}", "db:2 db:2 db:2"},
-		{"from a partition on", "{type: RollingUpdate, rollingUpdate: {partition: 2}}", "db:1 db:1 db:2"},
-		{"when they are deleted", "{type: OnDelete, rollingUpdate: null}", "db:1 db:2 db:1"},
+		{
+			name:     "all",
+			strategy: "{type: RollingUpdate, rollingUpdate: {partition: 0}}",
+			images:   "db:2 db:2 db:2",
+		},
+		{
+			name:     "from a partition on",
+			strategy: "{type: RollingUpdate, rollingUpdate: {partition: 2}}",
+			images:   "db:1 db:1 db:2",
+		},
+		{
+			name:     "when they are deleted",
+			strategy: "{type: OnDelete, rollingUpdate: null}",
+			images:   "db:1 db:2 db:1",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, database)
 			s.settle()
-			s.apply("{kind: StatefulSet, metadata: {name: db, namespace: default}, spec: {updateStrategy: " + test.strategy + ", template: {spec: {containers: [{name: db, image: 'db:2'}]}}}}")
+			s.apply(`
+kind: StatefulSet
+metadata: {name: db, namespace: default}
+spec:
+  updateStrategy: ` + test.strategy + `
+  template: {spec: {containers: [{name: db, image: 'db:2'}]}}`)
 			s.settle()
 			s.remove("Pod/default/db-1") // recreated at the same revision
 			s.settle()
@@ -63,14 +101,13 @@ func TestAStatefulSetFollowsItsTemplate(t *testing.T) {
 				images = append(images, text(list(s.objects[key], "spec", "containers")[0], "image"))
 			}
 			if got := strings.Join(images, " "); got != test.images {
-				t.Error(got)
+				t.Errorf("images of the Pods: got %q, want %q", got, test.images)
 			}
-			if revisions := s.keys("ControllerRevision/"); len(revisions) != 2 {
-				t.Error(revisions)
-			}
-			complete := text(s.one("StatefulSet/"), "status", "currentRevision") == text(s.one("StatefulSet/"), "status", "updateRevision")
-			if complete != (test.name == "all") {
-				t.Errorf("complete: %v", complete)
+			s.expectCount("revisions", "ControllerRevision/", 2)
+			status := part(s.one("StatefulSet/"), "status")
+			complete := text(status, "currentRevision") == text(status, "updateRevision")
+			if want := test.name == "all"; complete != want {
+				t.Errorf("currentRevision equals updateRevision: got %v, want %v", complete, want)
 			}
 		})
 	}
@@ -81,10 +118,10 @@ func TestClaimsOutliveAStatefulSetUnlessItsPolicySaysOtherwise(t *testing.T) {
 		policy          string
 		scaled, deleted int
 	}{
-		{"{}", 3, 3},
-		{"{whenScaled: Delete, whenDeleted: Retain}", 1, 1},
-		{"{whenScaled: Retain, whenDeleted: Delete}", 3, 0},
-		{"{whenScaled: Delete, whenDeleted: Delete}", 1, 0},
+		{policy: "{}", scaled: 3, deleted: 3},
+		{policy: "{whenScaled: Delete, whenDeleted: Retain}", scaled: 1, deleted: 1},
+		{policy: "{whenScaled: Retain, whenDeleted: Delete}", scaled: 3, deleted: 0},
+		{policy: "{whenScaled: Delete, whenDeleted: Delete}", scaled: 1, deleted: 0},
 	} {
 		t.Run(test.policy, func(t *testing.T) {
 			s := newStore(t, database+"\n  persistentVolumeClaimRetentionPolicy: "+test.policy)
@@ -92,16 +129,14 @@ func TestClaimsOutliveAStatefulSetUnlessItsPolicySaysOtherwise(t *testing.T) {
 			s.apply("{kind: StatefulSet, metadata: {name: db, namespace: default}, spec: {replicas: 1}}")
 			s.settle()
 			if acts := s.acted("statefulset"); len(acts) != 2 || !strings.HasSuffix(acts[0], "db-2") {
-				t.Error(acts)
+				t.Errorf("requests for Pods: got %q, want 2, the first for db-2", acts)
 			}
-			if claims := s.keys("PersistentVolumeClaim/"); len(claims) != test.scaled || len(s.keys("PersistentVolume/")) != test.scaled {
-				t.Error("scaled:", claims)
-			}
+			s.expectCount("claims after scaling down", "PersistentVolumeClaim/", test.scaled)
+			s.expectCount("volumes after scaling down", "PersistentVolume/", test.scaled)
 			s.remove("StatefulSet/default/db")
 			s.settle()
-			if claims := s.keys("PersistentVolumeClaim/"); len(claims) != test.deleted || len(s.keys("Pod/")) != 0 {
-				t.Error("deleted:", claims)
-			}
+			s.expectCount("claims after the deletion", "PersistentVolumeClaim/", test.deleted)
+			s.expectCount("Pods after the deletion", "Pod/", 0)
 		})
 	}
 }
@@ -115,7 +150,8 @@ func TestPodsOutliveARecreatedStatefulSet(t *testing.T) {
 	s.apply(database)
 	s.settle()
 	if now := at(s.one("Pod/default/db-1"), "metadata", "uid"); now != uid {
-		t.Error("the Pod was recreated")
+		t.Errorf("UID of the Pod: got %v, want %v as before", now, uid)
 	}
-	s.expect("Pod/default/db-1", "metadata: {ownerReferences: [{kind: StatefulSet, uid: "+text(s.one("StatefulSet/"), "metadata", "uid")+"}]}")
+	owner := text(s.one("StatefulSet/"), "metadata", "uid")
+	s.expect("Pod/default/db-1", "metadata: {ownerReferences: [{kind: StatefulSet, uid: "+owner+"}]}")
 }

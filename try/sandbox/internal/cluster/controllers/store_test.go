@@ -55,7 +55,9 @@ func (s *store) apply(manifests string) {
 }
 
 func keyOf(object fields) string {
-	return strings.TrimSuffix(strings.ReplaceAll(text(object, "kind")+"/"+text(object, "metadata", "namespace")+"/"+text(object, "metadata", "name"), "//", "/"), "/")
+	namespace, name := text(object, "metadata", "namespace"), text(object, "metadata", "name")
+	key := text(object, "kind") + "/" + namespace + "/" + name
+	return strings.TrimSuffix(strings.ReplaceAll(key, "//", "/"), "/")
 }
 
 func (s *store) create(key string, object fields) {
@@ -64,7 +66,10 @@ func (s *store) create(key string, object fields) {
 		s.t.Fatalf("%s already exists", key)
 	}
 	s.version++
-	metadata := merged(part(object, "metadata"), fields{"uid": fmt.Sprintf("uid-%d", s.version), "creationTimestamp": s.options.Now.Format(time.RFC3339)})
+	metadata := merged(part(object, "metadata"), fields{
+		"uid":               fmt.Sprintf("uid-%d", s.version),
+		"creationTimestamp": s.options.Now.Format(time.RFC3339),
+	})
 	s.store(key, admit(s.t, with(object, "metadata", metadata), nil, false))
 }
 
@@ -141,15 +146,17 @@ func (s *store) delete(key string, options fields) {
 func (s *store) do(act *Act) {
 	s.t.Helper()
 	key := keyOf(fields{"kind": act.Kind, "metadata": fields{"namespace": act.Namespace, "name": act.Name}})
-	s.acts = append(s.acts, strings.TrimSpace(strings.Join([]string{act.Actor + ":", act.Verb, key, act.Subresource}, " ")))
+	words := []string{act.Actor + ":", act.Verb, key, act.Subresource}
+	s.acts = append(s.acts, strings.TrimSpace(strings.Join(words, " ")))
 	var body fields
 	if err := json.Unmarshal(act.Body, &body); err != nil {
 		s.t.Fatal(err)
 	}
 	old := s.objects[key]
 	if act.Verb == "create" && act.Subresource == "" {
-		if namespace := s.objects["Namespace/"+act.Namespace]; text(namespace, "metadata", "deletionTimestamp") != "" {
-			s.t.Fatalf("%s is created in a namespace that is going", key)
+		namespace := s.objects["Namespace/"+act.Namespace]
+		if text(namespace, "metadata", "deletionTimestamp") != "" {
+			s.t.Fatalf("%s is created in a terminating namespace", key)
 		}
 		s.create(key, body)
 		return
@@ -158,8 +165,9 @@ func (s *store) do(act *Act) {
 		s.t.Fatalf("%s: %s does not exist", act.Actor, key)
 	}
 	for _, same := range []string{"uid", "resourceVersion"} {
-		if wanted := text(body, "metadata", same) + text(body, "preconditions", same); wanted != text(old, "metadata", same) && act.Subresource != "binding" {
-			s.t.Fatalf("%s %s names the %s %q", act.Verb, key, same, wanted)
+		got := text(body, "metadata", same) + text(body, "preconditions", same)
+		if want := text(old, "metadata", same); got != want && act.Subresource != "binding" {
+			s.t.Fatalf("%s in the request to %s %s: got %q, want %q", same, act.Verb, key, got, want)
 		}
 	}
 	switch {
@@ -171,7 +179,9 @@ func (s *store) do(act *Act) {
 		s.store(key, body)
 	case act.Subresource == "status" && s.options.Minor != 0: // the validator has the newest version's rules
 		s.store(key, merge(old, body))
-	case act.Verb == "patch" && (act.Subresource == "status" || body["status"] == nil) && (act.Subresource == "" || body["spec"] == nil):
+	case act.Verb == "patch" &&
+		(act.Subresource == "status" || body["status"] == nil) &&
+		(act.Subresource == "" || body["spec"] == nil):
 		s.store(key, admit(s.t, merge(old, body), old, act.Subresource == "status"))
 	default:
 		s.t.Fatalf("no server would do this: %s %s %s %s", act.Verb, key, act.Subresource, act.Body)
@@ -191,14 +201,15 @@ func (s *store) settle() {
 		}
 		shuffle.Shuffle(len(objects), func(i, j int) { objects[i], objects[j] = objects[j], objects[i] })
 		if again, _ := Next(objects, s.options); !reflect.DeepEqual(act, again) {
-			s.t.Fatalf("in another order:\n%v\n%v", act, again)
+			s.t.Fatalf("Next with shuffled objects:\n got %v\nwant %v", again, act)
 		}
 		if act == nil {
 			return
 		}
 		s.do(act)
 	}
-	s.t.Fatalf("the cluster never rests:\n%s", strings.Join(s.acts[len(s.acts)-12:], "\n"))
+	s.t.Fatalf("the cluster has not converged after 600 steps; the last are:\n%s",
+		strings.Join(s.acts[len(s.acts)-12:], "\n"))
 }
 
 func (s *store) all() []*unstructured.Unstructured {
@@ -226,9 +237,17 @@ func (s *store) one(prefix string) fields {
 	s.t.Helper()
 	keys := s.keys(prefix)
 	if len(keys) != 1 {
-		s.t.Fatalf("%s: there are %v", prefix, keys)
+		s.t.Fatalf("objects with the prefix %q: got %q, want 1", prefix, keys)
 	}
 	return s.objects[keys[0]]
+}
+
+// expectCount checks how many keys have the prefix. The subject describes them in a failure.
+func (s *store) expectCount(subject, prefix string, want int) {
+	s.t.Helper()
+	if got := s.keys(prefix); len(got) != want {
+		s.t.Errorf("%s: got %d %q, want %d", subject, len(got), got, want)
+	}
 }
 
 // expect compares parts of an object, written as "path.to.field: value" in YAML.
@@ -258,7 +277,7 @@ func difference(there, wanted any, path string) string {
 	case []any:
 		found, _ := there.([]any)
 		if len(found) != len(wanted) {
-			return fmt.Sprintf("%s has %d elements, not %d", path, len(found), len(wanted))
+			return fmt.Sprintf("%s: got %d elements, want %d", path, len(found), len(wanted))
 		}
 		for i := range wanted {
 			if differ := difference(found[i], wanted[i], fmt.Sprintf("%s[%d]", path, i)); differ != "" {
@@ -268,7 +287,7 @@ func difference(there, wanted any, path string) string {
 		return ""
 	}
 	if !same(there, wanted) {
-		return fmt.Sprintf("%s is %v, not %v", path, there, wanted)
+		return fmt.Sprintf("%s: got %v, want %v", path, there, wanted)
 	}
 	return ""
 }

@@ -12,10 +12,22 @@ func TestAJobEndsOnOlderVersions(t *testing.T) {
 			failures     int
 			status       string
 		}{
-			{"completions: 3, parallelism: 2", "Never", 1, "{succeeded: 3, failed: 1, conditions: [{type: Complete}]}"},
-			{"completions: 3, completionMode: Indexed", "Never", 0, "{succeeded: 3, completedIndexes: 0-2, conditions: [{type: Complete}]}"},
-			{"backoffLimit: 1", "Never", 9, "{failed: 2, conditions: [{type: Failed}]}"},
-			{"backoffLimit: 2", "OnFailure", 9, "{active: 0, conditions: [{type: FailureTarget}, {type: Failed}]}"},
+			{
+				spec: "completions: 3, parallelism: 2", policy: "Never", failures: 1,
+				status: "{succeeded: 3, failed: 1, conditions: [{type: Complete}]}",
+			},
+			{
+				spec: "completions: 3, completionMode: Indexed", policy: "Never",
+				status: "{succeeded: 3, completedIndexes: 0-2, conditions: [{type: Complete}]}",
+			},
+			{
+				spec: "backoffLimit: 1", policy: "Never", failures: 9,
+				status: "{failed: 2, conditions: [{type: Failed}]}",
+			},
+			{
+				spec: "backoffLimit: 2", policy: "OnFailure", failures: 9,
+				status: "{active: 0, conditions: [{type: FailureTarget}, {type: Failed}]}",
+			},
 		} {
 			t.Run(fmt.Sprint(minor, " ", test.spec), func(t *testing.T) {
 				s := newStore(t, jobWith(test.spec, test.policy))
@@ -29,11 +41,19 @@ func TestAJobEndsOnOlderVersions(t *testing.T) {
 }
 
 func TestFieldsThatAreNewerThanTheServerAreOmitted(t *testing.T) {
-	slice := fields{"ports": nil, "endpoints": []any{fields{"conditions": fields{"ready": true, "serving": true}}}}
-	for minor, want := range map[int]string{21: "ready:true", 22: "ready:true serving:true", 0: "ready:true serving:true"} {
-		got := newState(nil, Options{Minor: minor}).withoutNewFields(sliceKind, slice)
-		if fmt.Sprint(got) != "map[endpoints:[map[conditions:map["+want+"]]] ports:<nil>]" {
-			t.Errorf("minor version %d: %v", minor, got)
+	slice := fields{
+		"ports":     nil,
+		"endpoints": []any{fields{"conditions": fields{"ready": true, "serving": true}}},
+	}
+	for minor, conditions := range map[int]string{
+		21: "ready:true",
+		22: "ready:true serving:true",
+		0:  "ready:true serving:true",
+	} {
+		got := fmt.Sprint(newState(nil, Options{Minor: minor}).withoutNewFields(sliceKind, slice))
+		want := "map[endpoints:[map[conditions:map[" + conditions + "]]] ports:<nil>]"
+		if got != want {
+			t.Errorf("EndpointSlice for minor version %d: got %s, want %s", minor, got, want)
 		}
 	}
 }
@@ -44,12 +64,16 @@ func TestAServiceAccountHasATokenOnlyOnOlderVersions(t *testing.T) {
 		s.options.Minor = minor
 		s.settle()
 		secrets := list(s.one("ServiceAccount/default/app"), "secrets")
-		if len(secrets) != want || want > 0 && text(s.one("Secret/default/"+text(secrets[0], "name")), "data", "token") == "" {
-			t.Errorf("minor version %d: %v", minor, secrets)
+		if len(secrets) != want {
+			t.Errorf("Secrets of the account in 1.%d: got %v, want %d", minor, secrets, want)
+		} else if want > 0 {
+			secret := s.one("Secret/default/" + text(secrets[0], "name"))
+			if text(secret, "data", "token") == "" {
+				t.Errorf("Secret of the account in 1.%d: got %v, want a token in it", minor, secret)
+			}
 		}
 		s.remove("ServiceAccount/default/app")
-		if s.settle(); len(s.keys("Secret/default/app")) > 0 {
-			t.Errorf("minor version %d: the Secret remains", minor)
-		}
+		s.settle()
+		s.expectCount(fmt.Sprintf("Secrets of a deleted account in 1.%d", minor), "Secret/default/app", 0)
 	}
 }

@@ -70,7 +70,8 @@ func TestConvergedStatesMatchKubeControllerManager(t *testing.T) {
 		maps.Copy(all, ours[i])
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			if ours[i][name] != theirs[name] {
-				t.Errorf("step %d, %s (-ours +theirs):\n%s", i, name, diff.Diff(strings.Split(ours[i][name], "\n"), strings.Split(theirs[name], "\n")))
+				t.Errorf("step %d, %s (-ours +theirs):\n%s", i, name,
+					diff.Diff(strings.Split(ours[i][name], "\n"), strings.Split(theirs[name], "\n")))
 			}
 		}
 	}
@@ -108,7 +109,12 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	tier.Full(t)
 	server := apiservertest.Start(t)
-	c := &cluster{T: t, server: server, kinds: must(apiserver.NewKinds(server.Config)), store: must(snapshot.NewStore(t.TempDir(), server))}
+	c := &cluster{
+		T:      t,
+		server: server,
+		kinds:  must(apiserver.NewKinds(server.Config)),
+		store:  must(snapshot.NewStore(t.TempDir(), server)),
+	}
 	must(0, c.store.HideExisting())
 	c.options.Hidden = c.store.Hidden
 	c.options.PodFails = func(pod *unstructured.Unstructured) bool { return pod.GetLabels()["fails"] != "" }
@@ -135,7 +141,13 @@ func (c *cluster) apply(step []fields) {
 		if policy := given["delete"]; policy != nil {
 			verb, body = "delete", must(json.Marshal(fields{"propagationPolicy": policy}))
 		}
-		act := &controllers.Act{Verb: verb, Resource: mapping.Resource, Namespace: o.GetNamespace(), Name: o.GetName(), Body: body}
+		act := &controllers.Act{
+			Verb:      verb,
+			Resource:  mapping.Resource,
+			Namespace: o.GetNamespace(),
+			Name:      o.GetName(),
+			Body:      body,
+		}
 		code, message := c.perform(act)
 		if code == http.StatusNotFound && verb == "patch" {
 			act.Verb = "create"
@@ -146,7 +158,7 @@ func (c *cluster) apply(step []fields) {
 			code, message = c.perform(act)
 		}
 		if code >= http.StatusBadRequest {
-			c.Fatalf("%v: %s", given, message)
+			c.Fatalf("%s %v: got status %d, want success: %s", act.Verb, given, code, message)
 		}
 	}
 }
@@ -169,7 +181,8 @@ func (c *cluster) converge() {
 		code, message := c.perform(act)
 		isRace := c.options.Disabled != nil && (code == http.StatusConflict || code == http.StatusNotFound)
 		if code >= http.StatusBadRequest && !isRace {
-			c.Fatalf("%s: %s %s: %s", act.Actor, act.Verb, act.Body, message)
+			c.Fatalf("%s: %s %s: got status %d, want success: %s",
+				act.Actor, act.Verb, act.Body, code, message)
 		}
 	}
 	c.Fatal("our controllers do not converge")
@@ -187,6 +200,6 @@ func (c *cluster) await(want map[string]string) (state map[string]string) {
 			}
 		}
 	}
-	c.Error("the state did not stabilize as wanted")
+	c.Errorf("kube-controller-manager did not reach a stable state equal to ours in %v", stepTimeout)
 	return normalize(c.store.Objects())
 }

@@ -86,7 +86,8 @@ func renamer(objects []*unstructured.Unstructured) func(*unstructured.Unstructur
 			names = append(names, o.GetName()+`"`, prefix+`*"`)
 		}
 		labels := o.GetLabels()
-		hash := cmp.Or(labels["pod-template-hash"], labels["controller.kubernetes.io/hash"], labels["controller-revision-hash"])
+		hash := cmp.Or(labels["pod-template-hash"], labels["controller.kubernetes.io/hash"],
+			labels["controller-revision-hash"])
 		if hash != "" {
 			hashes[hash[strings.LastIndex(hash, "-")+1:]] = "hash-of-version-" + labels["version"]
 		}
@@ -95,12 +96,16 @@ func renamer(objects []*unstructured.Unstructured) func(*unstructured.Unstructur
 	for _, hash := range slices.Sorted(maps.Keys(hashes)) {
 		pairs = append(pairs, hash, hashes[hash])
 	}
-	byUID, byName, byHash := strings.NewReplacer(uids...), strings.NewReplacer(names...), strings.NewReplacer(pairs...)
+	byUID, byName := strings.NewReplacer(uids...), strings.NewReplacer(names...)
+	byHash := strings.NewReplacer(pairs...)
 	return func(o *unstructured.Unstructured) string {
 		text := uid.ReplaceAllString(byUID.Replace(string(must(json.Marshal(o.Object)))), "uid")
 		return byHash.Replace(byName.Replace(text))
 	}
 }
+
+// unordered names the lists whose order is arbitrary.
+var unordered = []string{"conditions", "endpoints", "addresses", "notReadyAddresses", "ports"}
 
 // canonicalize removes the API server's bookkeeping and sorts the lists whose order is arbitrary.
 func canonicalize(value any) {
@@ -114,7 +119,7 @@ func canonicalize(value any) {
 		delete(value, "resourceVersion")
 		for name, inner := range value {
 			canonicalize(inner)
-			if items, ok := inner.([]any); ok && slices.Contains([]string{"conditions", "endpoints", "addresses", "notReadyAddresses", "ports"}, name) {
+			if items, ok := inner.([]any); ok && slices.Contains(unordered, name) {
 				slices.SortFunc(items, func(a, b any) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 			}
 		}
