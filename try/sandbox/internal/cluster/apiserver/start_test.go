@@ -17,6 +17,6 @@ func TestStartRetriesAServerThatIsNotReady(t *testing.T) {
 	}
 	defer s.Stop()
 	if err := s.checkReady(); err != nil {
-		t.Error(err)
+		t.Errorf("readiness after Start: got %v, want no error", err)
 	}
 }

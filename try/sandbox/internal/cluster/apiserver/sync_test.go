@@ -26,7 +26,7 @@ func dropStorageConnections(t *testing.T) {
 		}
 	}
 	if dropped == 0 {
-		t.Fatal("the storage has no connections")
+		t.Fatal("connections to the storage: got 0, want at least 1")
 	}
 }
 
@@ -34,7 +34,8 @@ func post(t *testing.T, server *apiserver.Server, path, body string) []byte {
 	t.Helper()
 	code, response, err := server.Request(http.MethodPost, path, "application/json", []byte(body))
 	if code != http.StatusCreated {
-		t.Fatalf("POST %s: %v %s", path, err, response)
+		t.Fatalf("POST %s: got status %d and error %v, want %d: %s",
+			path, code, err, http.StatusCreated, response)
 	}
 	return response
 }
@@ -43,8 +44,11 @@ func post(t *testing.T, server *apiserver.Server, path, body string) []byte {
 func TestRestoreReachesInformersThatAreReconnecting(t *testing.T) {
 	server := apiservertest.Start(t)
 	denying, denyingRevision := server.Storage.Contents()
-	post(t, server, "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", `{"metadata": {"name": "ann"},
-		"roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "User", "name": "ann"}]}`)
+	post(t, server, "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", `{
+		"metadata": {"name": "ann"},
+		"roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+		"subjects": [{"kind": "User", "name": "ann"}]
+	}`)
 	allowing, allowingRevision := server.Storage.Contents()
 	if err := server.Sync(); err != nil {
 		t.Fatal(err)
@@ -61,7 +65,7 @@ func TestRestoreReachesInformersThatAreReconnecting(t *testing.T) {
 		review := post(t, server, "/apis/authorization.k8s.io/v1/subjectaccessreviews",
 			`{"spec": {"user": "ann", "resourceAttributes": {"verb": "list", "resource": "pods"}}}`)
 		if !bytes.Contains(review, []byte(want)) {
-			t.Fatalf("round %d: the review lacks %s", round, want)
+			t.Fatalf("review in round %d: got %s, want %s in it", round, review, want)
 		}
 	}
 }

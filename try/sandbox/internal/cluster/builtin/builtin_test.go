@@ -79,7 +79,11 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 	fake.Check(t, err)
 	delete(disabled, "") // the cleanup tool
 	cluster := New(Config{
-		Options: controllers.Options{Disabled: disabled}, Now: f.clock.Now, Store: f.store, Kinds: fake.Kinds{}, Send: f.send,
+		Options: controllers.Options{Disabled: disabled},
+		Now:     f.clock.Now,
+		Store:   f.store,
+		Kinds:   fake.Kinds{},
+		Send:    f.send,
 		Kubelet: &f.kubelet,
 	})
 	f.Run = cluster.NewRun(RunConfig{
@@ -96,30 +100,47 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 }
 
 func replicaSet() *unstructured.Unstructured {
-	return fake.Object(`{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: a, namespace: shop, uid: set},
-		spec: {replicas: 1, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}}}}`)
+	return fake.Object(`
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: a, namespace: shop, uid: set}
+spec:
+  replicas: 1
+  selector: {matchLabels: {a: b}}
+  template: {metadata: {labels: {a: b}}}`)
 }
 
 // finishedJob has finished at the start of fake.Clock.
 func finishedJob(name, spec string) *unstructured.Unstructured {
-	return fake.Object(`{apiVersion: batch/v1, kind: Job, metadata: {name: %s, namespace: shop, uid: %[1]s}, spec: {%s},
-		status: {conditions: [{type: Complete, status: "True", lastTransitionTime: "2027-01-15T08:00:00Z"}]}}`, name, spec)
+	return fake.Object(`
+apiVersion: batch/v1
+kind: Job
+metadata: {name: %s, namespace: shop, uid: %[1]s}
+spec: {%s}
+status:
+  conditions:
+  - {type: Complete, status: "True", lastTransitionTime: "2027-01-15T08:00:00Z"}`, name, spec)
+}
+
+func readyNode() *unstructured.Unstructured {
+	return fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`)
 }
 
 func TestARejectedActionIsRetriedThreeTimesAndThenOnceForEachChange(t *testing.T) {
 	f := newFixture(t, "replicaset", replicaSet())
 	f.code, f.message = http.StatusForbidden, "over quota"
 	f.Drain()
-	if len(f.requests) != 1+retriesMax {
-		t.Errorf("%d requests", len(f.requests))
+	if got, want := len(f.requests), 1+retriesMax; got != want {
+		t.Errorf("requests: got %d, want %d", got, want)
 	}
-	if w := f.blocked; w.GetKind() != "Pod" || w.Message != "over quota" || !slices.Equal(w.OwnerUids, []string{"set"}) {
-		t.Error(w)
+	w := f.blocked
+	if w.GetKind() != "Pod" || w.Message != "over quota" || !slices.Equal(w.OwnerUids, []string{"set"}) {
+		t.Errorf(`blocked write: got %v, want kind "Pod", message "over quota" and owner "set"`, w)
 	}
 	f.Unblock()
 	f.Drain()
-	if len(f.requests) != 2+retriesMax {
-		t.Errorf("%d requests", len(f.requests))
+	if got, want := len(f.requests), 2+retriesMax; got != want {
+		t.Errorf("requests after Unblock: got %d, want %d", got, want)
 	}
 }
 
@@ -129,24 +150,39 @@ func TestAnActionWaitsForAWebhookWithoutBeingRecordedOrBlocked(t *testing.T) {
 	for range 10 {
 		f.Drain()
 	}
-	if len(f.requests) != 10 || f.events != nil || !f.IsPending() {
-		t.Errorf("%d requests, %v", len(f.requests), f.events)
+	if got, want := len(f.requests), 10; got != want {
+		t.Errorf("requests: got %d, want %d", got, want)
+	}
+	if f.events != nil {
+		t.Errorf("recorded writes: got %q, want none", f.events)
+	}
+	if !f.IsPending() {
+		t.Error("IsPending while the webhook fails: got false, want true")
 	}
 	fake.Check(t, f.cluster.Converge(func() error { return nil }))
-	if len(f.requests) != 11 {
-		t.Errorf("set-up makes %d requests", len(f.requests)-10)
+	if got, want := len(f.requests), 11; got != want {
+		t.Errorf("requests after set-up: got %d, want %d", got, want)
 	}
 }
 
 func TestWorkBecomesPendingAtItsDeadlineAndStopsAtAWatchedKind(t *testing.T) {
 	const ttl = "ttlSecondsAfterFinished: 60"
 	f := newFixture(t, "ttl-after-finished", finishedJob("a", ttl), finishedJob("b", ttl))
-	if f.IsPending() || f.Deadline().Sub(f.clock.Now()) != time.Minute {
-		t.Errorf("the deadline is %v", f.Deadline())
+	if f.IsPending() {
+		t.Error("IsPending before the deadline: got true, want false")
+	}
+	if got, want := f.Deadline().Sub(f.clock.Now()), time.Minute; got != want {
+		t.Errorf("time until the deadline: got %v, want %v", got, want)
 	}
 	f.clock.Elapsed = time.Minute
-	if !f.StepUntilWatched() || len(f.store.Objects()) != 1 || !f.IsPending() {
-		t.Error(f.requests)
+	if !f.StepUntilWatched() {
+		t.Error("StepUntilWatched at the deadline: got false, want true")
+	}
+	if got := len(f.store.Objects()); got != 1 {
+		t.Errorf("Jobs after the requests %q: got %d, want 1", f.requests, got)
+	}
+	if !f.IsPending() {
+		t.Error("IsPending with a second expired Job: got false, want true")
 	}
 }
 
@@ -158,17 +194,20 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 		f.clock.Elapsed += d
 	}
 	f.PassDowntime(time.Hour, advance)
-	if !slices.Equal(jumps, []time.Duration{time.Minute, 59 * time.Minute}) || len(f.store.Objects()) != 0 {
-		t.Error(jumps)
+	if want := []time.Duration{time.Minute, 59 * time.Minute}; !slices.Equal(jumps, want) {
+		t.Errorf("jumps: got %v, want %v", jumps, want)
+	}
+	if got := len(f.store.Objects()); got != 0 {
+		t.Errorf("Jobs after the downtime: got %d, want 0", got)
 	}
 	f.store.Put(finishedJob("b", ""))
 	if f.Step() {
-		t.Error("a Job is pruned without the fault")
+		t.Error("Step with a finished Job and no fault: got true, want false")
 	}
 	f.SetFaults(controllers.Faults{PruneJobs: true})
 	f.PassDowntime(time.Second, advance)
-	if len(f.store.Objects()) != 0 {
-		t.Error("the Job is not pruned")
+	if got := len(f.store.Objects()); got != 0 {
+		t.Errorf("Jobs after a downtime with PruneJobs: got %d, want 0", got)
 	}
 }
 
@@ -181,7 +220,7 @@ func TestAnActionThatWaitsForAWebhookDoesNotStopTheOthersInADowntime(t *testing.
 		t.Errorf("the writes are %q, want %q", f.events, want)
 	}
 	if !f.IsPending() {
-		t.Error("the ReplicaSet's Pod is not attempted again after the downtime")
+		t.Error("IsPending for the ReplicaSet's Pod after the downtime: got false, want true")
 	}
 }
 
@@ -193,34 +232,53 @@ func TestTimersAreLateInALongDowntime(t *testing.T) {
 		jumps = append(jumps, d)
 		f.clock.Elapsed += d
 	})
-	if !slices.Equal(jumps, []time.Duration{2 * time.Hour, time.Hour, time.Hour}) || len(f.store.Objects()) != 0 {
-		t.Error(jumps)
+	if want := []time.Duration{2 * time.Hour, time.Hour, time.Hour}; !slices.Equal(jumps, want) {
+		t.Errorf("jumps: got %v, want %v", jumps, want)
+	}
+	if got := len(f.store.Objects()); got != 0 {
+		t.Errorf("Jobs after the downtime: got %d, want 0", got)
 	}
 }
 
 func TestThePodStubStartsOnceAndItsEffectsBelongToTheNextWrite(t *testing.T) {
-	f := newFixture(t, "kubelet", fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`), fake.Object(`{kind: Pod,
-		metadata: {name: p, namespace: shop, uid: pod}, spec: {nodeName: node, restartPolicy: Never, containers: [{name: c}]},
-		status: {phase: Running}}`))
-	f.kubelet = fakeKubelet{runtime: controllers.Stub, onStart: func() { f.events = append(f.events, "the stub") }}
+	f := newFixture(t, "kubelet", readyNode(), fake.Object(`
+kind: Pod
+metadata: {name: p, namespace: shop, uid: pod}
+spec: {nodeName: node, restartPolicy: Never, containers: [{name: c}]}
+status: {phase: Running}`))
+	f.kubelet = fakeKubelet{
+		runtime: controllers.Stub,
+		onStart: func() { f.events = append(f.events, "the stub") },
+	}
 	f.IsPending()
 	f.Step()
-	if want := []string{"record external", "the stub", "observe external", "patch Pod"}; !slices.Equal(f.events, want) {
-		t.Error(f.events, f.requests)
+	want := []string{"record external", "the stub", "observe external", "patch Pod"}
+	if !slices.Equal(f.events, want) {
+		t.Errorf("events: got %q, want %q; the requests are %q", f.events, want, f.requests)
 	}
 	if !f.blocked.GetIsDiscarded() {
-		t.Error(f.blocked)
+		t.Errorf("blocked write: got %v, want a discarded one", f.blocked)
 	}
 }
 
 // terminatingPod has a kubelet, and a Pod that was deleted at the start of fake.Clock.
 func terminatingPod(t *testing.T) *fixture {
-	node := fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`)
-	f := newFixture(t, "kubelet", node, fake.Object(`{kind: Pod, metadata: {name: p, namespace: shop, uid: pod,
-		deletionTimestamp: "2027-01-15T08:00:30Z", deletionGracePeriodSeconds: 30}, spec: {nodeName: node}, status: {phase: Running}}`))
+	f := newFixture(t, "kubelet", readyNode(), fake.Object(`
+kind: Pod
+metadata:
+  name: p
+  namespace: shop
+  uid: pod
+  deletionTimestamp: "2027-01-15T08:00:30Z"
+  deletionGracePeriodSeconds: 30
+spec: {nodeName: node}
+status: {phase: Running}`))
 	f.config.PodPeriod = PodPeriod(time.Hour)
-	if f.Step() || !f.AwaitsPod() {
-		t.Fatal("the Pod takes no time")
+	if f.Step() {
+		t.Fatal("Step just after the Pod's deletion: got true, want false")
+	}
+	if !f.AwaitsPod() {
+		t.Fatal("AwaitsPod just after the Pod's deletion: got false, want true")
 	}
 	return f
 }
@@ -232,23 +290,32 @@ func TestOnlyARunWithAnIdleControllerWaitsForAPod(t *testing.T) {
 			f.clock.Elapsed = 10 * time.Second
 			f.Step()
 		},
-		"a short downtime": func(f *fixture) { f.PassDowntime(time.Second, func(d time.Duration) { f.clock.Elapsed += d }) },
-		"a busy loop":      func(f *fixture) { f.StepWithoutWaiting() },
-		"set-up":           func(f *fixture) { f.cluster.Converge(func() error { return nil }) },
+		"a short downtime": func(f *fixture) {
+			f.PassDowntime(time.Second, func(d time.Duration) { f.clock.Elapsed += d })
+		},
+		"a busy loop": func(f *fixture) { f.StepWithoutWaiting() },
+		"set-up":      func(f *fixture) { f.cluster.Converge(func() error { return nil }) },
 		"a ControlRequest": func(f *fixture) {
 			f.cluster.Control(&protocol.ControlRequest_Cluster{Controllers: []string{"kubelet"}})
 		},
 	} {
 		f := terminatingPod(t)
 		proceed(f)
-		if len(f.store.Objects()) != 1 || f.AwaitsPod() || f.config.PodPeriod != 10*time.Second {
-			t.Errorf("after %s: %v", name, f.requests)
+		if got := len(f.store.Objects()); got != 1 {
+			t.Errorf("objects after %s: got %d, want only the Node; the requests are %q",
+				name, got, f.requests)
+		}
+		if f.AwaitsPod() {
+			t.Errorf("AwaitsPod after %s: got true, want false", name)
+		}
+		if got, want := f.config.PodPeriod, 10*time.Second; got != want {
+			t.Errorf("PodPeriod after %s: got %v, want %v", name, got, want)
 		}
 	}
 }
 
 func TestAPodsPeriodEndsWithinAShortHorizon(t *testing.T) {
-	if period := PodPeriod(8 * time.Second); period != 2*time.Second {
-		t.Error(period)
+	if got, want := PodPeriod(8*time.Second), 2*time.Second; got != want {
+		t.Errorf("PodPeriod(8s): got %v, want %v", got, want)
 	}
 }

@@ -78,7 +78,7 @@ func (c cluster) load(id string) *protocol.Snapshot {
 func (c cluster) restore(id string) {
 	c.Helper()
 	c.check(c.Restore(c.load(id)))
-	if c.save() != id {
-		c.Fatal("the restored state differs from the snapshot")
+	if got := c.save(); got != id {
+		c.Fatalf("snapshot of the restored state: got %s, want %s", got, id)
 	}
 }

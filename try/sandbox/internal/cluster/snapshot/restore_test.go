@@ -22,9 +22,23 @@ const (
 	named   = `{metadata: {name: a}}`
 	unnamed = `{metadata: {generateName: a-}}`
 	app     = `{apiVersion: example.dev/v1, kind: App, metadata: {generateName: a-}, size: 1}`
-	crd     = `{metadata: {name: apps.example.dev}, spec: {group: example.dev, scope: Cluster, names: {kind: App, plural: apps}, versions: [
-  {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {size: {type: %s}}}}}]}}`
-	service = `{metadata: {generateName: a-}, spec: {type: NodePort, clusterIP: 10.96.0.%d, ports: [{port: 80, nodePort: %d}]}}`
+	crd     = `
+metadata: {name: apps.example.dev}
+spec:
+  group: example.dev
+  scope: Cluster
+  names: {kind: App, plural: apps}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema: {openAPIV3Schema: {type: object, properties: {size: {type: %s}}}}`
+	service = `
+metadata: {generateName: a-}
+spec:
+  type: NodePort
+  clusterIP: 10.96.0.%d
+  ports: [{port: 80, nodePort: %d}]`
 )
 
 // Each case starts from a snapshot with the empty namespace "shop".
@@ -33,9 +47,18 @@ func TestRestore(t *testing.T) {
 	c.call(201, "POST", "/api/v1/namespaces", `{metadata: {name: shop}}`)
 	start := c.save()
 	for name, test := range map[string]func(c cluster, start string){
-		"Versions": testVersions, "Visibility": testVisibility, "History": testHistory, "Namespaces": testNamespaces,
-		"RBAC": testRBAC, "ServiceAccounts": testServiceAccounts, "Quota": testQuota, "Webhooks": testWebhooks,
-		"Policies": testPolicies, "Allocation": testAllocation, "CRDs": testCRDs, "OtherServer": testOtherServer,
+		"Versions":        testVersions,
+		"Visibility":      testVisibility,
+		"History":         testHistory,
+		"Namespaces":      testNamespaces,
+		"RBAC":            testRBAC,
+		"ServiceAccounts": testServiceAccounts,
+		"Quota":           testQuota,
+		"Webhooks":        testWebhooks,
+		"Policies":        testPolicies,
+		"Allocation":      testAllocation,
+		"CRDs":            testCRDs,
+		"OtherServer":     testOtherServer,
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := cluster{t, c.Store}
@@ -53,7 +76,7 @@ func testVersions(c cluster, start string) {
 	c.call(404, "GET", configMaps+"/a", "")
 	c.restore(saved)
 	if got := c.call(200, "GET", configMaps+"/a", ""); !reflect.DeepEqual(got, created) {
-		c.Errorf("got %v, want %v", got, created)
+		c.Errorf("restored ConfigMap:\n got %v\nwant %v", got, created)
 	}
 	const update = `{metadata: {name: a, resourceVersion: "%s"}, data: {k: w}}`
 	c.call(409, "PUT", configMaps+"/a", fmt.Sprintf(update, patched.GetResourceVersion()))
@@ -62,8 +85,8 @@ func testVersions(c cluster, start string) {
 
 func testVisibility(c cluster, start string) {
 	c.call(201, "POST", shop+"/events", `{metadata: {name: a}, involvedObject: {namespace: shop}}`)
-	if c.save() != start {
-		c.Error("an Event changed the snapshot")
+	if got := c.save(); got != start {
+		c.Errorf("snapshot after an Event: got %s, want %s as before", got, start)
 	}
 	c.call(201, "POST", shop+"/services", fmt.Sprintf(service, 9, 30009))
 	c.call(201, "POST", "/apis/coordination.k8s.io/v1/namespaces/shop/leases", named)
@@ -73,8 +96,8 @@ func testVisibility(c cluster, start string) {
 	for _, o := range c.Objects() {
 		kinds[o.GetKind()]++
 	}
-	if got := fmt.Sprint(kinds); got != "map[ClusterRole:1 Lease:1 Namespace:5 Service:1]" {
-		c.Errorf("visible objects: %s", got)
+	if got, want := fmt.Sprint(kinds), "map[ClusterRole:1 Lease:1 Namespace:5 Service:1]"; got != want {
+		c.Errorf("visible objects: got %s, want %s", got, want)
 	}
 	c.restore(start)
 	c.call(200, "GET", rbac+"/clusterroles/edit", "")
@@ -92,7 +115,7 @@ func (c cluster) watch(query string) func(types ...string) {
 		for _, want := range types {
 			var event map[string]any
 			if c.check(events.Decode(&event)); event["type"] != want {
-				c.Fatalf("got %v, want %s", event, want)
+				c.Fatalf("next event: got %v, want the type %s", event, want)
 			}
 		}
 	}
@@ -109,8 +132,9 @@ func testHistory(c cluster, start string) {
 	c.restore(older)
 	want := c.call(200, "GET", configMaps, "")
 	c.check(c.Advance(c.load(newer)))
-	if got := c.call(200, "GET", configMaps+"?resourceVersionMatch=Exact&"+version, ""); !reflect.DeepEqual(got, want) {
-		c.Errorf("got %v, want %v", got, want)
+	got := c.call(200, "GET", configMaps+"?resourceVersionMatch=Exact&"+version, "")
+	if !reflect.DeepEqual(got, want) {
+		c.Errorf("list at the older version:\n got %v\nwant %v", got, want)
 	}
 	c.watch(version)("DELETED", "ADDED")
 
@@ -138,15 +162,24 @@ func testNamespaces(c cluster, start string) {
 }
 
 func testRBAC(c cluster, start string) {
-	c.call(201, "POST", rbac+"/namespaces/shop/roles", `{metadata: {name: a}, rules: [{apiGroups: [""], resources: [configmaps, pods/exec], verbs: [create]}]}`)
-	c.call(201, "POST", rbac+"/namespaces/shop/rolebindings", `{metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: a}]}`)
+	c.call(201, "POST", rbac+"/namespaces/shop/roles", `
+metadata: {name: a}
+rules: [{apiGroups: [""], resources: [configmaps, pods/exec], verbs: [create]}]`)
+	c.call(201, "POST", rbac+"/namespaces/shop/rolebindings", `
+metadata: {name: a}
+roleRef: {kind: Role, name: a}
+subjects: [{kind: ServiceAccount, name: a}]`)
 	granted := c.save()
-	const review = `{spec: {user: "system:serviceaccount:shop:a", resourceAttributes: {verb: create, resource: configmaps, namespace: shop}}}`
+	const review = `
+spec:
+  user: "system:serviceaccount:shop:a"
+  resourceAttributes: {verb: create, resource: configmaps, namespace: shop}`
 	for range 50 {
 		for id, want := range map[string]bool{start: false, granted: true} {
 			c.restore(id)
-			if got := c.call(201, "POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review); got.Object["status"].(map[string]any)["allowed"] != want {
-				c.Fatalf("got %v, want %v", got, want)
+			got := c.call(201, "POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
+			if status := got.Object["status"].(map[string]any); status["allowed"] != want {
+				c.Fatalf("status of the access review: got %v, want allowed:%v", status, want)
 			}
 		}
 	}
@@ -162,7 +195,8 @@ func testServiceAccounts(c cluster, start string) {
 
 func testQuota(c cluster, _ string) {
 	c.call(201, "POST", shop+"/resourcequotas", `{metadata: {name: a}, spec: {hard: {configmaps: "1"}}}`)
-	c.call(200, "PATCH", shop+"/resourcequotas/a/status", `{"status": {"hard": {"configmaps": "1"}, "used": {"configmaps": "0"}}}`)
+	c.call(200, "PATCH", shop+"/resourcequotas/a/status",
+		`{"status": {"hard": {"configmaps": "1"}, "used": {"configmaps": "0"}}}`)
 	unused := c.save()
 	c.call(201, "POST", configMaps, unnamed)
 	used := c.save()
@@ -182,8 +216,15 @@ func testWebhooks(c cluster, start string) {
 	codes := map[string]int{start: 201}
 	for policy, code := range map[string]int{"Fail": 500, "Ignore": 201} {
 		c.restore(start)
-		c.call(201, "POST", admission+"/validatingwebhookconfigurations", `{metadata: {name: a}, webhooks: [{name: a.example.dev, sideEffects: None,
-  admissionReviewVersions: [v1], clientConfig: {service: {namespace: shop, name: a}}, rules: `+configMapRule+`, failurePolicy: `+policy+`}]}`)
+		c.call(201, "POST", admission+"/validatingwebhookconfigurations", `
+metadata: {name: a}
+webhooks:
+- name: a.example.dev
+  sideEffects: None
+  admissionReviewVersions: [v1]
+  clientConfig: {service: {namespace: shop, name: a}}
+  rules: `+configMapRule+`
+  failurePolicy: `+policy)
 		codes[c.save()] = code
 	}
 	for range 10 {
@@ -195,8 +236,14 @@ func testWebhooks(c cluster, start string) {
 }
 
 func testPolicies(c cluster, start string) {
-	c.call(201, "POST", admission+"/validatingadmissionpolicies", `{metadata: {name: a}, spec: {matchConstraints: {resourceRules: `+configMapRule+`}, validations: [{expression: "false"}]}}`)
-	c.call(201, "POST", admission+"/validatingadmissionpolicybindings", `{metadata: {name: a}, spec: {policyName: a, validationActions: [Deny]}}`)
+	c.call(201, "POST", admission+"/validatingadmissionpolicies", `
+metadata: {name: a}
+spec:
+  matchConstraints: {resourceRules: `+configMapRule+`}
+  validations: [{expression: "false"}]`)
+	c.call(201, "POST", admission+"/validatingadmissionpolicybindings", `
+metadata: {name: a}
+spec: {policyName: a, validationActions: [Deny]}`)
 	c.call(422, "POST", configMaps, named)
 	c.restore(start)
 	c.call(201, "POST", configMaps, named)
@@ -229,8 +276,9 @@ func testCRDs(c cluster, start string) {
 		c.restore(start)
 		c.call(201, "POST", crds, fmt.Sprintf(crd, kind))
 		codes[c.save()] = code
-		if got := fmt.Sprint(c.call(200, "GET", crds+"/apps.example.dev", "")); !strings.Contains(got, "2000-01-01") {
-			c.Errorf("the CRD is not long established: %s", got)
+		got := fmt.Sprint(c.call(200, "GET", crds+"/apps.example.dev", ""))
+		if want := "2000-01-01"; !strings.Contains(got, want) {
+			c.Errorf("CRD: got %s, want it established on %s", got, want)
 		}
 	}
 	for range 3 {
@@ -239,8 +287,10 @@ func testCRDs(c cluster, start string) {
 			c.call(code, "POST", apps, app)
 			kinds, err := apiserver.NewKinds(c.server.Config)
 			c.check(err)
-			if _, err := kinds.Named("App"); (err != nil) != (id == start) {
-				c.Errorf("discovery disagrees with status %d: %v", code, err)
+			_, err = kinds.Named("App")
+			if got, want := err == nil, id != start; got != want {
+				c.Errorf("discovery has App where a create gets %d: got %v (error %v), want %v",
+					code, got, err, want)
 			}
 		}
 	}
@@ -251,15 +301,18 @@ func testOtherServer(c cluster, _ string) {
 	other.call(201, "POST", crds, fmt.Sprintf(crd, "integer"))
 	c.call(201, "POST", crds, fmt.Sprintf(crd, "integer"))
 	c.call(201, "POST", shop+"/serviceaccounts", named)
-	token, _, _ := unstructured.NestedString(c.call(201, "POST", shop+"/serviceaccounts/a/token", `{spec: {}}`).Object, "status", "token")
+	request := c.call(201, "POST", shop+"/serviceaccounts/a/token", `{spec: {}}`)
+	token, _, _ := unstructured.NestedString(request.Object, "status", "token")
 	other.restore(c.save())
 	other.call(201, "POST", apps, app)
 	other.call(201, "POST", shop+"/services", `{metadata: {name: a}, spec: {ports: [{port: 80}]}}`)
 	review := other.call(201, "POST", "/apis/authentication.k8s.io/v1/tokenreviews", `{spec: {token: `+token+`}}`)
 	if valid, _, _ := unstructured.NestedBool(review.Object, "status", "authenticated"); !valid {
-		c.Errorf("the token is not valid: %v", review)
+		c.Errorf("token review on the other server: got %v, want authenticated:true", review)
 	}
-	if path := rbac + "/clusterroles/view"; !reflect.DeepEqual(other.call(200, "GET", path, ""), c.call(200, "GET", path, "")) {
-		c.Error("the bootstrap objects differ")
+	const view = rbac + "/clusterroles/view"
+	got, want := other.call(200, "GET", view, ""), c.call(200, "GET", view, "")
+	if !reflect.DeepEqual(got, want) {
+		c.Errorf("bootstrap object on the other server:\n got %v\nwant %v", got, want)
 	}
 }

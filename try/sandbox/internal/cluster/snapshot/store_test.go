@@ -18,7 +18,7 @@ func TestConcurrentStoresWriteTheSameBlob(t *testing.T) {
 			go func() {
 				name, err := w.put("objects", text)
 				if saved, _ := w.Blob(name); err == nil && len(saved) != len(text) {
-					err = fmt.Errorf("it kept %d of %d bytes", len(saved), len(text))
+					err = fmt.Errorf("size of the blob: got %d, want %d", len(saved), len(text))
 				}
 				errs <- err
 			}()

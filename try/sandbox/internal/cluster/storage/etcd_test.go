@@ -38,8 +38,15 @@ func transcript(t *testing.T, c *clientv3.Client) (lines []string) {
 			watches = append(watches, c.Watch(ctx, "/0/", clientv3.WithPrefix(), clientv3.WithPrevKV(), past))
 		}
 
-		options := []clientv3.OpOption{past, clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix)), clientv3.WithLimit(2), clientv3.WithKeysOnly(), clientv3.WithCountOnly()}
-		if r, err := c.Get(ctx, key, slices.DeleteFunc(options, func(clientv3.OpOption) bool { return random.Intn(2) == 0 })...); err != nil {
+		options := []clientv3.OpOption{
+			past,
+			clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix)),
+			clientv3.WithLimit(2),
+			clientv3.WithKeysOnly(),
+			clientv3.WithCountOnly(),
+		}
+		options = slices.DeleteFunc(options, func(clientv3.OpOption) bool { return random.Intn(2) == 0 })
+		if r, err := c.Get(ctx, key, options...); err != nil {
 			log(err)
 		} else {
 			log(r.Header.Revision, r.Count, r.More, r.Kvs)
@@ -49,7 +56,8 @@ func transcript(t *testing.T, c *clientv3.Client) (lines []string) {
 		if random.Intn(3) == 0 {
 			write = clientv3.OpDelete(key)
 		}
-		r, err := c.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", known[key])).Then(write).Else(clientv3.OpGet(key)).Commit()
+		isUnchanged := clientv3.Compare(clientv3.ModRevision(key), "=", known[key])
+		r, err := c.Txn(ctx).If(isUnchanged).Then(write).Else(clientv3.OpGet(key)).Commit()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,8 @@ func serve(t *testing.T, s *Store) *clientv3.Client {
 }
 
 func create(t *testing.T, c *clientv3.Client, key, value string) error {
-	_, err := c.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).Then(clientv3.OpPut(key, value)).Commit()
+	isNew := clientv3.Compare(clientv3.ModRevision(key), "=", 0)
+	_, err := c.Txn(t.Context()).If(isNew).Then(clientv3.OpPut(key, value)).Commit()
 	return err
 }
 
@@ -45,7 +46,7 @@ func next(t *testing.T, watch clientv3.WatchChan) (r clientv3.WatchResponse) {
 	case <-time.After(time.Minute):
 	}
 	if !open {
-		t.Fatal("no watch response")
+		t.Fatal("the watch closed or was silent for a minute, want a response")
 	}
 	return r
 }
@@ -60,8 +61,15 @@ func TestResetEventsAreCreationsOrHaveThePreviousEntry(t *testing.T) {
 	watch := serve(t, s).Watch(t.Context(), "/a")
 	for i, revision := range []int64{5, 9, 5, 2} {
 		s.Reset(oneKey(revision), 10)
-		if e := next(t, watch).Events[0]; e.IsCreate() != (i == 0) || e.IsCreate() != (e.PrevKv == nil) || e.Kv.ModRevision != revision {
-			t.Errorf("event %d is %v", i, e)
+		e := next(t, watch).Events[0]
+		if got, want := e.IsCreate(), i == 0; got != want {
+			t.Errorf("IsCreate of event %d: got %v, want %v", i, got, want)
+		}
+		if got, want := e.PrevKv != nil, !e.IsCreate(); got != want {
+			t.Errorf("event %d has a previous entry: got %v, want %v", i, got, want)
+		}
+		if got := e.Kv.ModRevision; got != revision {
+			t.Errorf("revision of event %d: got %d, want %d", i, got, revision)
 		}
 	}
 }
@@ -71,13 +79,17 @@ func TestWatchFromBeforeAReset(t *testing.T) {
 	c := serve(t, s)
 	s.Reset(oneKey(5), 10)
 	all := c.Watch(t.Context(), "/", clientv3.WithPrefix(), clientv3.WithRev(6))
-	outdated, current := c.Watch(t.Context(), "/a", clientv3.WithRev(5)), c.Watch(t.Context(), "/a", clientv3.WithRev(6))
+	outdated := c.Watch(t.Context(), "/a", clientv3.WithRev(5))
+	current := c.Watch(t.Context(), "/a", clientv3.WithRev(6))
 	s.Advance(nil, 11)
-	if next(t, all).CompactRevision != 10 || next(t, outdated).CompactRevision != 10 {
-		t.Error("a watch silently skipped changes")
+	if got := next(t, all).CompactRevision; got != 10 {
+		t.Errorf("CompactRevision for the watch of all keys: got %d, want 10", got)
+	}
+	if got := next(t, outdated).CompactRevision; got != 10 {
+		t.Errorf("CompactRevision for the watch of a changed key: got %d, want 10", got)
 	}
 	if r := next(t, current); len(r.Events) != 1 {
-		t.Errorf("the watch of an unchanged key got %v", r)
+		t.Errorf("watch of an unchanged key: got %v, want 1 event", r)
 	}
 }
 
@@ -94,7 +106,7 @@ func TestResumableWatchSurvivesResets(t *testing.T) {
 		watch := c.Watch(t.Context(), "/", clientv3.WithPrefix(), clientv3.WithRev(51))
 		create(t, c, "/a", "")
 		if r := next(t, watch); len(r.Events) != 1 {
-			t.Errorf("after a reset to %d: %v", revision, r)
+			t.Errorf("watch after a reset to %d: got %v, want 1 event", revision, r)
 		}
 	}
 }
@@ -153,19 +165,19 @@ func TestAcknowledgeWaitsForAClosedWatchThatLacksEvents(t *testing.T) {
 	s.MakeWatchesResumable()
 	closeStream(s, first)
 	if !s.Acknowledge(s.WatchActivity()) {
-		t.Error("it waits although no event is missing")
+		t.Error("Acknowledge when no event is missing: got false, want true")
 	}
 	s.Reset(oneKey(5), 10)
 	whileClosed := s.WatchActivity()
 	if s.Acknowledge(whileClosed) {
-		t.Error("it does not wait for the closed watch")
+		t.Error("Acknowledge while a closed watch lacks an event: got true, want false")
 	}
 	openAt(s, 1)
 	if s.Acknowledge(whileClosed) {
-		t.Error("it does not wait for the event in transit")
+		t.Error("Acknowledge while the event is in transit: got true, want false")
 	}
 	if !s.Acknowledge(s.WatchActivity()) {
-		t.Error("it waits although the event is handled")
+		t.Error("Acknowledge after the event is handled: got false, want true")
 	}
 	expectRevisions(t, openAt(s, 1)) // the log has dropped it
 }
@@ -188,13 +200,13 @@ func TestWritesMoveToNewConnectionsWithoutAnError(t *testing.T) {
 			t.Fatal(err)
 		}
 		if key := next(t, watch).Events[0].Kv.Key; string(key) != strconv.Itoa(i) {
-			t.Fatalf("write %d has the event %s", i, key)
+			t.Fatalf("key in the event of write %d: got %q, want %q", i, key, strconv.Itoa(i))
 		}
 		select {
 		case <-changes:
 			return
 		case <-deadline:
-			t.Fatal("the connection is never replaced")
+			t.Fatal("the connection changed its state fewer than 3 times in a minute, want it replaced")
 		default:
 		}
 	}

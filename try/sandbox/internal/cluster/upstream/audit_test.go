@@ -79,7 +79,9 @@ const configMaps = "/api/v1/namespaces/default/configmaps"
 
 func do(method, uri, body, subject, name, accept string) *Response {
 	header := http.Header{"Content-Type": {"application/json"}, "Accept": {accept}}
-	return client.Do(&Request{Method: method, URI: uri, Header: header, Body: []byte(body), Subject: subject, Name: name})
+	return client.Do(&Request{
+		Method: method, URI: uri, Header: header, Body: []byte(body), Subject: subject, Name: name,
+	})
 }
 
 func create(name string) *Response {
@@ -97,7 +99,11 @@ func list(accept string) *Response {
 
 // watchCreation creates a ConfigMap and returns its event.
 func watchCreation(name string) []byte {
-	w := &Watch{Resource: schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}, GroupKind: "/ConfigMap", Query: url.Values{}}
+	w := &Watch{
+		Resource:  schema.GroupVersionResource{Version: "v1", Resource: "configmaps"},
+		GroupKind: "/ConfigMap",
+		Query:     url.Values{},
+	}
 	client.Follow(w, client.Server.Storage.Revision())
 	create(name)
 	w.Pending()
@@ -118,23 +124,29 @@ func exercise() (seen []string) {
 	}
 	for i := range 3 { // as a controller that polls
 		client.World.Set(epoch.Add(time.Duration(i) * time.Hour))
-		denial := client.Authorize("system:serviceaccount:default:default", &request.RequestInfo{Verb: "get", Resource: "secrets"})
+		denial := client.Authorize("system:serviceaccount:default:default",
+			&request.RequestInfo{Verb: "get", Resource: "secrets"})
 		seen = append(seen, denial.Error())
 		responses = append(responses,
-			get("a"), get("missing"), create("a"), list("application/json"), list("application/vnd.kubernetes.protobuf"),
+			get("a"), get("missing"), create("a"),
+			list("application/json"),
+			list("application/vnd.kubernetes.protobuf"),
 			list("application/yaml"),
 			do(http.MethodGet, "/apis", "", "", "", "application/json"),
-			post("/api/v1/namespaces/default/secrets", `{"metadata":{"generateName":"s-"}}`), // the lists' revision is now old
+			// After this write, the lists' revision is old.
+			post("/api/v1/namespaces/default/secrets", `{"metadata":{"generateName":"s-"}}`),
 		)
 	}
 	seen = append(seen, string(watchCreation("b")))
-	responses = append(responses, do(http.MethodDelete, configMaps+"/a", "", "/ConfigMap", "default/a", "application/json"))
+	responses = append(responses,
+		do(http.MethodDelete, configMaps+"/a", "", "/ConfigMap", "default/a", "application/json"))
 	for _, response := range responses {
 		seen = append(seen, fmt.Sprintf("%d %v %q", response.Code, response.Header, response.Body))
 	}
 	changes, _ := client.History()
 	for _, change := range changes {
-		seen = append(seen, fmt.Sprintf("%d %v %s", change.Revision, change.After == nil, change.Subject().entry.Value))
+		seen = append(seen,
+			fmt.Sprintf("%d %v %s", change.Revision, change.After == nil, change.Subject().entry.Value))
 	}
 	return seen
 }
@@ -146,13 +158,15 @@ func TestCorrectResultsPassTheAuditAndStayTheSame(t *testing.T) {
 		beginRun(t, period)
 		got := exercise()
 		if err := client.Err(); err != nil {
-			t.Errorf("with the period %d: %v", period, err)
+			t.Errorf("audit with the period %d: got %v, want no error", period, err)
 		}
 		if client.audit.recalls < 30 {
-			t.Errorf("only %d results were remembered", client.audit.recalls)
+			t.Errorf("remembered results with the period %d: got %d, want at least 30",
+				period, client.audit.recalls)
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("with the period %d, the run differs: %v", period, validateEqual(errWrongBody, fmt.Append(nil, want), fmt.Append(nil, got)))
+			t.Errorf("with the period %d, the run differs from the first: %v",
+				period, validateEqual(errWrongBody, fmt.Append(nil, want), fmt.Append(nil, got)))
 		}
 	}
 }
@@ -166,27 +180,55 @@ func TestWrongResultsFailTheAudit(t *testing.T) {
 		corrupt func(result)
 		want    error
 	}{
-		"status":        {func() { get("a") }, func(r result) { r.response.Code = http.StatusNotFound }, errWrongStatus},
-		"object":        {func() { get("a") }, changeBody, errWrongBody},
-		"JSON list":     {func() { list("application/json") }, changeBody, errWrongBody},
-		"protobuf list": {func() { list("application/vnd.kubernetes.protobuf") }, changeBody, errWrongBody},
-		"watch event": {func() { watchCreation("b") }, func(r result) {
-			if isVersion := r.response.Code == 0; isVersion {
-				changeBody(r)
-			}
-		}, errWrongBody},
-		"write": {func() { create("b") }, func(r result) {
-			for _, write := range r.writes {
-				write.Event.Kv.Value = repaint(write.Event.Kv.Value)
-			}
-		}, errWrongWrites},
-		"access review": {
-			func() {
-				client.Authorize("system:serviceaccount:a:b", &request.RequestInfo{Verb: "get", Resource: "pods"})
+		"status": {
+			request: func() { get("a") },
+			corrupt: func(r result) { r.response.Code = http.StatusNotFound },
+			want:    errWrongStatus,
+		},
+		"object": {
+			request: func() { get("a") },
+			corrupt: changeBody,
+			want:    errWrongBody,
+		},
+		"JSON list": {
+			request: func() { list("application/json") },
+			corrupt: changeBody,
+			want:    errWrongBody,
+		},
+		"protobuf list": {
+			request: func() { list("application/vnd.kubernetes.protobuf") },
+			corrupt: changeBody,
+			want:    errWrongBody,
+		},
+		"watch event": {
+			request: func() { watchCreation("b") },
+			corrupt: func(r result) {
+				if isVersion := r.response.Code == 0; isVersion {
+					changeBody(r)
+				}
 			},
-			func(r result) {
-				r.response.Body = bytes.ReplaceAll(r.response.Body, []byte(`"allowed":false`), []byte(`"allowed":true`))
-			}, errWrongBody},
+			want: errWrongBody,
+		},
+		"write": {
+			request: func() { create("b") },
+			corrupt: func(r result) {
+				for _, write := range r.writes {
+					write.Event.Kv.Value = repaint(write.Event.Kv.Value)
+				}
+			},
+			want: errWrongWrites,
+		},
+		"access review": {
+			request: func() {
+				client.Authorize("system:serviceaccount:a:b",
+					&request.RequestInfo{Verb: "get", Resource: "pods"})
+			},
+			corrupt: func(r result) {
+				r.response.Body = bytes.ReplaceAll(r.response.Body,
+					[]byte(`"allowed":false`), []byte(`"allowed":true`))
+			},
+			want: errWrongBody,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			beginFirstRun(t, never)
@@ -203,11 +245,11 @@ func TestWrongResultsFailTheAudit(t *testing.T) {
 			beginRun(t, always)
 			create("a")
 			if err := client.Err(); err != nil {
-				t.Fatalf("before the wrong result: %v", err)
+				t.Fatalf("audit before the wrong result: got %v, want no error", err)
 			}
 			c.request()
 			if err := client.Err(); !errors.Is(err, c.want) {
-				t.Errorf("got %v, want %v", err, c.want)
+				t.Errorf("audit of the wrong result: got %v, want %v", err, c.want)
 			}
 		})
 	}
@@ -221,21 +263,23 @@ func TestAKeyThatOmitsAnInputIsFoundWithinOnePeriod(t *testing.T) {
 	for range auditPeriod {
 		poll()
 	}
-	const want = "the remembered result of GET " + configMaps + "/a is not the API server's: the status differs: it is 404, and the server has 200"
+	const want = "the remembered result of GET " + configMaps + "/a is not the API server's: " +
+		"the status differs: it is 404, and the server has 200"
 	if err := client.Err(); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %v", err)
+		t.Errorf("audit: got %v, want an error with %q", err, want)
 	}
 }
 
 func TestAListOfEventsInTheirNewGroupIsCurrent(t *testing.T) {
 	beginFirstRun(t, never)
 	listEvents := func() string {
-		return string(do(http.MethodGet, "/apis/events.k8s.io/v1/namespaces/default/events", "", "events.k8s.io/Event", "", "application/json").Body)
+		const events = "/apis/events.k8s.io/v1/namespaces/default/events"
+		return string(do(http.MethodGet, events, "", "events.k8s.io/Event", "", "application/json").Body)
 	}
 	listEvents()
 	const event = `{"metadata":{"name":"e"},"involvedObject":{"namespace":"default"},"reason":"Recorded"}`
 	do(http.MethodPost, "/api/v1/namespaces/default/events", event, "/Event", "default/e", "application/json")
 	if events := listEvents(); !strings.Contains(events, "Recorded") {
-		t.Errorf("the list lacks the new Event: %s", events)
+		t.Errorf("list of Events: got %s, want the new one with the reason Recorded", events)
 	}
 }

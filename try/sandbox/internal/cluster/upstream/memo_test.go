@@ -14,7 +14,7 @@ func TestTheAgesInATableAreNotRemembered(t *testing.T) {
 	list(table)
 	client.World.Set(epoch.Add(5 * time.Hour))
 	if body := list(table).Body; !bytes.Contains(body, []byte(`"5h"`)) {
-		t.Errorf("%s", body)
+		t.Errorf(`table after 5 hours: got %s, want the age "5h"`, body)
 	}
 }
 
@@ -24,7 +24,8 @@ func TestAnApplyWithoutEffectInTheSecondOfTheLastChangeSaysNothingOfLaterOnes(t 
 	beginFirstRun(t, never)
 	apply := func() {
 		client.Do(&Request{
-			Method: http.MethodPatch, URI: configMaps + "/a?fieldManager=test", Subject: "/ConfigMap", Name: "default/a",
+			Method: http.MethodPatch, URI: configMaps + "/a?fieldManager=test",
+			Subject: "/ConfigMap", Name: "default/a",
 			Header: http.Header{"Content-Type": {"application/apply-patch+yaml"}},
 			Body:   []byte(`{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {}}`),
 		})
@@ -34,6 +35,6 @@ func TestAnApplyWithoutEffectInTheSecondOfTheLastChangeSaysNothingOfLaterOnes(t 
 	client.World.Set(epoch.Add(time.Minute))
 	apply()
 	if client.audit.recalls != 0 {
-		t.Error("a later apply has not reached the server")
+		t.Errorf("applies answered from memory: got %d, want 0", client.audit.recalls)
 	}
 }

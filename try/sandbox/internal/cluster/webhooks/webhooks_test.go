@@ -21,19 +21,32 @@ import (
 // operator returns a Deployment, its Service and a webhook, all with the same name.
 func operator(name string, port int) string {
 	return fmt.Sprintf(`
-{apiVersion: apps/v1, kind: Deployment, metadata: {name: %[1]s, namespace: system}, spec: {template: {
-  metadata: {labels: {app: %[1]s}}, spec: {containers: [{ports: [{name: %[1]s, containerPort: %[2]d}]}]}}}}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: %[1]s, namespace: system}
+spec:
+  template:
+    metadata: {labels: {app: %[1]s}}
+    spec: {containers: [{ports: [{name: %[1]s, containerPort: %[2]d}]}]}
 ---
-{apiVersion: v1, kind: Service, metadata: {name: %[1]s, namespace: system}, spec: {selector: {app: %[1]s}, ports: [{port: 443, targetPort: %[1]s}]}}
+apiVersion: v1
+kind: Service
+metadata: {name: %[1]s, namespace: system}
+spec: {selector: {app: %[1]s}, ports: [{port: 443, targetPort: %[1]s}]}
 ---
-{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: %[1]s},
-  webhooks: [{clientConfig: {service: {namespace: system, name: %[1]s}}}]}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: %[1]s}
+webhooks: [{clientConfig: {service: {namespace: system, name: %[1]s}}}]
 ---`, name, port)
 }
 
 func readBundle(t *testing.T) *manifest.Input {
 	_, input := fake.Input(t, `bundle: "bundle.yaml" campaign {steps {apply: "later.yaml"}}`,
-		map[string]string{"bundle.yaml": operator("first", 8001) + operator("second", 8002), "later.yaml": operator("later", 8003)})
+		map[string]string{
+			"bundle.yaml": operator("first", 8001) + operator("second", 8002),
+			"later.yaml":  operator("later", 8003),
+		})
 	return input
 }
 
@@ -50,15 +63,19 @@ func TestWebhooksTrustACertificateForAllTheirServices(t *testing.T) {
 		fake.Check(t, certificate.VerifyHostname(name))
 	}
 	if config := serviceConfigs(input.Objects[1].Object)[0]; config["caBundle"] == nil {
-		t.Error(config)
+		t.Errorf("clientConfig: got %v, want a caBundle in it", config)
 	}
-	if !slices.Equal(s.ports, []int64{8001, 8002}) {
-		t.Errorf("set-up waits for the ports %v", s.ports)
+	if want := []int64{8001, 8002}; !slices.Equal(s.ports, want) {
+		t.Errorf("ports that set-up waits for: got %v, want %v", s.ports, want)
 	}
-	stored := []*unstructured.Unstructured{fake.Object("{kind: Service, metadata: {name: first, namespace: system}, spec: {ports: [{port: 443}]}}")}
+	stored := []*unstructured.Unstructured{fake.Object(`
+kind: Service
+metadata: {name: first, namespace: system}
+spec: {ports: [{port: 443}]}`)}
 	for name, want := range map[string]uint16{"first": 443, "second": 8002, "unknown": defaultTargetPort} {
-		if got := s.TargetPort(stored, apiserver.Service{Namespace: "system", Name: name, Port: 443}); got != want {
-			t.Errorf("%s: %d", name, got)
+		service := apiserver.Service{Namespace: "system", Name: name, Port: 443}
+		if got := s.TargetPort(stored, service); got != want {
+			t.Errorf("target port of the Service %s: got %d, want %d", name, got, want)
 		}
 	}
 }
@@ -69,8 +86,9 @@ func TestConversionWebhooksAreFoundInBothVersionsOfACRD(t *testing.T) {
 		"{webhookClientConfig: {service: {name: a}}}":     1,
 		"{webhook: {clientConfig: {url: a}}}":             0,
 	} {
-		if got := serviceConfigs(fake.Object("{kind: CustomResourceDefinition, spec: {conversion: %s}}", conversion)); len(got) != want {
-			t.Errorf("%s: %v", conversion, got)
+		crd := fake.Object("{kind: CustomResourceDefinition, spec: {conversion: %s}}", conversion)
+		if got := serviceConfigs(crd); len(got) != want {
+			t.Errorf("Service configurations in %s: got %v, want %d", conversion, got, want)
 		}
 	}
 }
@@ -82,8 +100,9 @@ func TestOnlyTheWebhookOfAnIdleDeploymentIsSkipped(t *testing.T) {
 	for _, m := range input.Objects {
 		kept = append(kept, m.Title())
 	}
-	if !slices.Equal(kept, []string{"Service/first", "ValidatingWebhookConfiguration/first", "Service/second"}) {
-		t.Error(kept)
+	want := []string{"Service/first", "ValidatingWebhookConfiguration/first", "Service/second"}
+	if !slices.Equal(kept, want) {
+		t.Errorf("kept objects: got %q, want %q", kept, want)
 	}
 }
 
@@ -136,15 +155,20 @@ func TestAControllerMayInstallItsCertificateOnlyInASecondAttemptAndBeforeTheFirs
 	c := &controller{}
 	b := newBootstrap(c)
 	c.listens = func() bool {
-		if b.Permits("secrets", "shop", "password") || b.Permits("configmaps", "system", "a") {
-			t.Error("another write is permitted")
+		if b.Permits("secrets", "shop", "password") {
+			t.Error("Permits for an unmounted Secret of another namespace: got true, want false")
 		}
-		return b.Permits("secrets", "system", "a") && b.Permits("secrets", "shop", "mounted") && b.Permits("mutatingwebhookconfigurations", "", "a")
+		if b.Permits("configmaps", "system", "a") {
+			t.Error("Permits for a ConfigMap: got true, want false")
+		}
+		return b.Permits("secrets", "system", "a") &&
+			b.Permits("secrets", "shop", "mounted") &&
+			b.Permits("mutatingwebhookconfigurations", "", "a")
 	}
 	attempts := 0
 	request := func() error {
 		if b.Permits("secrets", "system", "a") {
-			t.Error("a write is permitted during a request")
+			t.Error("Permits during a request: got true, want false")
 		}
 		attempts++
 		if attempts < 3 {
@@ -153,23 +177,28 @@ func TestAControllerMayInstallItsCertificateOnlyInASecondAttemptAndBeforeTheFirs
 		return nil
 	}
 	fake.Check(t, b.Admit(c.start, []Request{request}))
-	if c.starts != 2 || c.ends != 2 || b.Permits("secrets", "system", "a") {
-		t.Errorf("%+v", c)
+	if c.starts != 2 || c.ends != 2 {
+		t.Errorf("controller: got %d starts and %d ends, want 2 of each", c.starts, c.ends)
+	}
+	if b.Permits("secrets", "system", "a") {
+		t.Error("Permits after Admit: got true, want false")
 	}
 }
 
 func TestAControllerWithoutItsOwnCertificateGetsOneAttempt(t *testing.T) {
 	c := &controller{listens: func() bool { return true }}
-	err := newBootstrap(c).Admit(c.start, []Request{func() error { return UnavailableError("a.yaml:1: no webhook") }})
+	request := func() error { return UnavailableError("a.yaml:1: no webhook") }
+	err := newBootstrap(c).Admit(c.start, []Request{request})
 	fake.CheckInputError(t, err, "a.yaml:1: no webhook")
 	if c.starts != 1 || c.ends != 1 {
-		t.Errorf("%+v", c)
+		t.Errorf("controller: got %d starts and %d ends, want 1 of each", c.starts, c.ends)
 	}
 }
 
 func TestAControllerThatNeverListensIsReported(t *testing.T) {
 	c := &controller{listens: func() bool { return false }}
-	fake.CheckInputError(t, newBootstrap(c).Admit(c.start, []Request{succeed}), "at port 9443, the targetPort of its Service: it still does not listen there after 1h")
+	fake.CheckInputError(t, newBootstrap(c).Admit(c.start, []Request{succeed}),
+		"at port 9443, the targetPort of its Service: it still does not listen there after 1h")
 }
 
 func TestAControllerMayExitOnceBeforeItListens(t *testing.T) {
