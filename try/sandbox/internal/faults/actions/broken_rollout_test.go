@@ -18,8 +18,11 @@ func TestABrokenRolloutIsTakenBackAtItsDeadlineWithoutConvergence(t *testing.T) 
 		}
 		a := &brokenRollout{began: run.World.Now().Add(-age)}
 		a.attach(run, &protocol.Fault{Seconds: 720})
-		if acted := a.act(); acted != want || a.isRolledBack != want {
-			t.Errorf("after %v: acted %v, rolled back %v", age, acted, a.isRolledBack)
+		if got := a.act(); got != want {
+			t.Errorf("act after %v: got %v, want %v", age, got, want)
+		}
+		if a.isRolledBack != want {
+			t.Errorf("isRolledBack after %v: got %v, want %v", age, a.isRolledBack, want)
 		}
 	}
 }

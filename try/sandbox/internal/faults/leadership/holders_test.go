@@ -12,7 +12,7 @@ func TestALockIsAbandonedOnceNobodyHasWrittenItForATakeover(t *testing.T) {
 	expect := func(when, want string) {
 		t.Helper()
 		if got := fmt.Sprint(f.Liveness()); got != want {
-			t.Errorf("%s: %s", when, got)
+			t.Errorf("renewed and abandoned locks %s: got %s, want %s", when, got, want)
 		}
 	}
 	expect("after the election", neither)

@@ -39,7 +39,9 @@ func (f *fixture) Add() error {
 }
 
 func (f *fixture) Active() []*replicas.Replica {
-	return slices.DeleteFunc(slices.Clone(f.all), func(one *replicas.Replica) bool { return one.Process.Exited() || one.Process.Paused() })
+	return slices.DeleteFunc(slices.Clone(f.all), func(one *replicas.Replica) bool {
+		return one.Process.Exited() || one.Process.Paused()
+	})
 }
 
 func newFixture(isCautious bool) *fixture {
@@ -55,25 +57,36 @@ func newFixture(isCautious bool) *fixture {
 
 func (f *fixture) write(holder string) {
 	before := f.lease
-	f.lease = fake.Object(`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader},
-		spec: {holderIdentity: %q, leaseDurationSeconds: 15}}`, holder)
+	f.lease = fake.Object(`
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: leader}
+spec: {holderIdentity: %q, leaseDurationSeconds: 15}`, holder)
 	f.Observe(before, f.lease)
 }
 
 func (f *fixture) isPaused(replica int) bool { return f.all[replica].Process.Paused() }
 
+func expect[T comparable](t *testing.T, subject string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", subject, got, want)
+	}
+}
+
 func TestALongJumpPausesOnlyTheStandby(t *testing.T) {
 	f := newFixture(false)
 	f.Add()
-	if jump := f.PrepareJump(5*time.Second, time.Second); jump != 5*time.Second || f.ResumeStandbys() {
-		t.Errorf("a safe jump: %v", jump)
-	}
-	if jump := f.PrepareJump(time.Minute, time.Second); jump != time.Minute || f.isPaused(0) || !f.isPaused(1) {
-		t.Errorf("a long jump: %v", jump)
-	}
-	if !f.ResumeStandbys() || f.isPaused(1) || f.ResumeStandbys() {
-		t.Error("the standby must resume once")
-	}
+	expect(t, "safe jump", f.PrepareJump(5*time.Second, time.Second), 5*time.Second)
+	expect(t, "ResumeStandbys after a safe jump", f.ResumeStandbys(), false)
+
+	expect(t, "long jump", f.PrepareJump(time.Minute, time.Second), time.Minute)
+	expect(t, "leader is paused for a long jump", f.isPaused(0), false)
+	expect(t, "standby is paused for a long jump", f.isPaused(1), true)
+
+	expect(t, "first ResumeStandbys after a long jump", f.ResumeStandbys(), true)
+	expect(t, "standby is paused after ResumeStandbys", f.isPaused(1), false)
+	expect(t, "second ResumeStandbys after a long jump", f.ResumeStandbys(), false)
 }
 
 func TestAJumpStaysWithinTheLeaseIfTheLeaderCannotRenewFirst(t *testing.T) {
@@ -81,17 +94,13 @@ func TestAJumpStaysWithinTheLeaseIfTheLeaderCannotRenewFirst(t *testing.T) {
 	unknown.Add()
 	unknown.write("one of two")
 	for name, f := range map[string]*fixture{"cautious": newFixture(true), "unknown leader": unknown} {
-		if jump := f.PrepareJump(time.Minute, time.Second); jump != 5*time.Second {
-			t.Errorf("%s: %v", name, jump)
-		}
-		if jump := f.PrepareJump(time.Minute, 20*time.Second); jump != 20*time.Second {
-			t.Errorf("%s: %v does not reach the next timer", name, jump)
-		}
+		expect(t, name+": jump", f.PrepareJump(time.Minute, time.Second), 5*time.Second)
+		expect(t, name+": jump to a later timer",
+			f.PrepareJump(time.Minute, 20*time.Second), 20*time.Second)
 	}
 	unknown.Restarted()
-	if jump := unknown.PrepareJump(time.Minute, time.Second); jump != time.Minute || unknown.IsElected() {
-		t.Errorf("the lock of a dead process limits a jump to %v", jump)
-	}
+	expect(t, "jump after a restart", unknown.PrepareJump(time.Minute, time.Second), time.Minute)
+	expect(t, "IsElected after a restart", unknown.IsElected(), false)
 }
 
 func TestSteppingDownIsAnOverrunOnlyIfAJumpMayBeTheReason(t *testing.T) {
@@ -109,7 +118,7 @@ func TestSteppingDownIsAnOverrunOnlyIfAJumpMayBeTheReason(t *testing.T) {
 		c.before(f)
 		f.write("")
 		if f.failure != c.want {
-			t.Errorf("%s: %v", name, f.failure)
+			t.Errorf("failure on stepping down %s: got %v, want %v", name, f.failure, c.want)
 		}
 	}
 }
@@ -122,7 +131,7 @@ func TestALeaderThatStopsRenewingHasSteppedDown(t *testing.T) {
 		f.clock.Elapsed += 15 * time.Second
 		f.CheckRenewals()
 		if f.failure != want {
-			t.Errorf("after %v: %v", f.clock.Elapsed, f.failure)
+			t.Errorf("failure after %v: got %v, want %v", f.clock.Elapsed, f.failure, want)
 		}
 	}
 }
@@ -131,8 +140,17 @@ func TestALeaderThatStopsRenewingHasSteppedDown(t *testing.T) {
 func (f *fixture) pause(t *testing.T) *Pause {
 	p := f.NewPause(f, func() {})
 	f.phase = proxy.Interrupted
-	if !p.Act() || !f.isPaused(0) || !p.IsSecond(f.all[1].Process) || p.IsSecond(f.all[0].Process) || p.Act() {
-		t.Fatal("the leader must be paused, and a second process started")
+	if !p.Act() {
+		t.Fatal("first Act: got false, want true")
+	}
+	if !f.isPaused(0) {
+		t.Fatal("leader is paused after Act: got false, want true")
+	}
+	if first, second := p.IsSecond(f.all[0].Process), p.IsSecond(f.all[1].Process); first || !second {
+		t.Fatalf("IsSecond of the two processes: got %v and %v, want false and true", first, second)
+	}
+	if p.Act() {
+		t.Fatal("second Act: got true, want false")
 	}
 	return p
 }
@@ -153,26 +171,35 @@ func TestAResumedLeaderGetsItsPauseAndAGracePeriodBeforeItIsProbed(t *testing.T)
 	p := f.pause(t)
 	f.clock.Elapsed += 20 * time.Second
 	f.write("second")
-	if !p.Act() || f.isPaused(0) || !f.hasFired || f.failure != nil {
-		t.Fatalf("after the takeover: %+v", f)
+	expect(t, "Act after the takeover", p.Act(), true)
+	expect(t, "old leader is paused after the takeover", f.isPaused(0), false)
+	expect(t, "fault has fired after the takeover", f.hasFired, true)
+	if f.failure != nil {
+		t.Errorf("failure after the takeover: got %v, want none", f.failure)
 	}
-	if d := f.lasts(p); d != 50*time.Second || f.phase != proxy.Probing || !p.IsInProgress() {
-		t.Errorf("phase %v after %v", f.phase, d)
+	if t.Failed() {
+		t.FailNow()
 	}
-	if d := f.lasts(p); d != 100*time.Second || f.phase != proxy.Deposed || p.IsInProgress() {
-		t.Errorf("phase %v after %v", f.phase, d)
-	}
+
+	expect(t, "length of the grace period", f.lasts(p), 50*time.Second)
+	expect(t, "phase after the grace period", f.phase, proxy.Probing)
+	expect(t, "IsInProgress after the grace period", p.IsInProgress(), true)
+
+	expect(t, "length of the probing", f.lasts(p), 100*time.Second)
+	expect(t, "phase after the probing", f.phase, proxy.Deposed)
+	expect(t, "IsInProgress after the probing", p.IsInProgress(), false)
+
 	f.all[0].Process.Kill()
-	if !p.Act() || f.phase != proxy.Over {
-		t.Errorf("phase %v after the exit", f.phase)
-	}
+	expect(t, "Act after the exit", p.Act(), true)
+	expect(t, "phase after the exit", f.phase, proxy.Over)
 }
 
 func TestAPauseWithoutATakeoverEndsAndDoesNotFire(t *testing.T) {
 	f := newFixture(false)
 	p := f.pause(t)
 	f.write("") // a release is no takeover
-	if d := f.lasts(p); d != maxTakeover || f.phase != proxy.Over || f.isPaused(0) || f.hasFired {
-		t.Errorf("after %v: %+v", d, f)
-	}
+	expect(t, "length of the pause", f.lasts(p), maxTakeover)
+	expect(t, "phase after the pause", f.phase, proxy.Over)
+	expect(t, "leader is still paused", f.isPaused(0), false)
+	expect(t, "fault has fired", f.hasFired, false)
 }

@@ -17,10 +17,10 @@ func TestReadFailsWithTheFaultsCode(t *testing.T) {
 		return get, list
 	}
 	if get, list := read(403); !errors.IsForbidden(get) || !errors.IsForbidden(list) {
-		t.Errorf("403 gives %v and %v", get, list)
+		t.Errorf("get and list with the code 403: got %v and %v, want Forbidden twice", get, list)
 	}
 	if get, list := read(404); get != nil || !errors.IsNotFound(list) {
-		t.Errorf("404 gives %v and %v", get, list)
+		t.Errorf("get and list with the code 404: got %v and %v, want nil and NotFound", get, list)
 	}
 }
 
@@ -32,13 +32,16 @@ func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 		return err
 	}
 	must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
-	if err := get(); !errors.IsNotFound(err) || f.fired() {
-		t.Fatalf("the read of a missing object returned %v", err)
+	if err := get(); !errors.IsNotFound(err) {
+		t.Fatalf("read of a missing object: got %v, want NotFound", err)
+	}
+	if f.fired() {
+		t.Fatal("fired after the read of a missing object: got true, want false")
 	}
 	f.create("a")
 	for step := range 2 {
 		if first, second := get(), get(); !errors.IsTimeout(first) || second != nil {
-			t.Fatalf("the reads in step %d returned %v and %v", step, first, second)
+			t.Fatalf("reads in step %d: got %v and %v, want Timeout and nil", step, first, second)
 		}
 		inTurn(func() any { f.session.NextStep(); return nil })
 	}

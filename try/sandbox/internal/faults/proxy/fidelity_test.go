@@ -16,8 +16,14 @@ import (
 )
 
 func TestWatchesEqualThoseOfTheServer(t *testing.T) {
-	streaming := metav1.ListOptions{SendInitialEvents: new(true), AllowWatchBookmarks: true, ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
-	for count, options := range map[int]metav1.ListOptions{9: {}, 10: streaming, 5: {LabelSelector: "in"}, 7: {FieldSelector: "metadata.name=a"}, 8: {ResourceVersion: "a"}} {
+	// The keys are the numbers of events.
+	for count, options := range map[int]metav1.ListOptions{
+		9:  {},
+		10: streamingList(),
+		5:  {LabelSelector: "in"},
+		7:  {FieldSelector: "metadata.name=a"},
+		8:  {ResourceVersion: "a"},
+	} {
 		f := newFixture(t)
 		if version := f.create("a", "example.dev/hold").ResourceVersion; options.ResourceVersion != "" {
 			options.ResourceVersion = version
@@ -25,7 +31,8 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 		f.begin(nil, nil)
 		real, own := must(f.direct.Watch(t.Context(), options)), must(f.proxied.Watch(t.Context(), options))
 		patch := func(metadata string) {
-			must(f.proxied.Patch(t.Context(), "a", types.MergePatchType, fmt.Appendf(nil, `{"metadata": {%s}}`, metadata), metav1.PatchOptions{}))
+			body := fmt.Appendf(nil, `{"metadata": {%s}}`, metadata)
+			must(f.proxied.Patch(t.Context(), "a", types.MergePatchType, body, metav1.PatchOptions{}))
 		}
 		patch(`"labels": {"in": "1"}`)
 		f.do("create b")
@@ -38,8 +45,9 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 		f.do("create a")
 		for range count {
 			want, got := <-real.ResultChan(), <-own.ResultChan()
-			if want.Type != got.Type || want.Type != "BOOKMARK" && !equality.Semantic.DeepEqual(want.Object, got.Object) {
-				t.Fatalf("%v:\ngot  %v\nwant %v", options, got, want)
+			if want.Type != got.Type ||
+				want.Type != "BOOKMARK" && !equality.Semantic.DeepEqual(want.Object, got.Object) {
+				t.Fatalf("event of the watch %v:\n got %v\nwant %v", options, got, want)
 			}
 		}
 		expectEvents(t, own)
@@ -49,18 +57,25 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 func TestRenewalsAreStoredAndConflict(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
 	f.begin(nil, nil)
-	own, real := f.client.CoordinationV1().Leases(f.namespace), kubernetes.NewForConfigOrDie(server.Config).CoordinationV1().Leases(f.namespace)
-	lease := must(own.Create(ctx, &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: coordinationv1.LeaseSpec{HolderIdentity: new("a")}}, metav1.CreateOptions{}))
+	own := f.client.CoordinationV1().Leases(f.namespace)
+	real := kubernetes.NewForConfigOrDie(server.Config).CoordinationV1().Leases(f.namespace)
+	lease := must(own.Create(ctx, &coordinationv1.Lease{
+		ObjectMeta: metav1.ObjectMeta{Name: "a"},
+		Spec:       coordinationv1.LeaseSpec{HolderIdentity: new("a")},
+	}, metav1.CreateOptions{}))
 	for range 3 {
 		old := lease
 		old.Spec.RenewTime = new(metav1.NowMicro())
 		lease = must(own.Update(ctx, old, metav1.UpdateOptions{}))
 		want := must(real.Get(ctx, "a", metav1.GetOptions{}))
-		if got := must(own.Get(ctx, "a", metav1.GetOptions{})); !equality.Semantic.DeepEqual(got, want) || !equality.Semantic.DeepEqual(lease, want) {
-			t.Fatalf("got %v and %v, want %v", lease, got, want)
+		if got := must(own.Get(ctx, "a", metav1.GetOptions{})); !equality.Semantic.DeepEqual(got, want) {
+			t.Fatalf("Lease read through the proxy:\n got %v\nwant %v", got, want)
+		}
+		if !equality.Semantic.DeepEqual(lease, want) {
+			t.Fatalf("response to the renewal:\n got %v\nwant %v", lease, want)
 		}
 		if _, err := own.Update(ctx, old, metav1.UpdateOptions{}); !apierrors.IsConflict(err) {
-			t.Fatal("an outdated renewal got", err)
+			t.Fatalf("outdated renewal: got %v, want Conflict", err)
 		}
 	}
 }
@@ -69,18 +84,30 @@ func TestDerivedAllocationsAreStillExclusive(t *testing.T) {
 	f := newFixture(t)
 	f.begin(nil, nil)
 	create := func(name, address string, port int32) (*corev1.Service, error) {
-		spec := corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ClusterIP: address, Ports: []corev1.ServicePort{{Port: 80, NodePort: port}}}
-		return f.client.CoreV1().Services(f.namespace).Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: spec}, metav1.CreateOptions{})
+		return f.client.CoreV1().Services(f.namespace).Create(t.Context(), &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			Spec: corev1.ServiceSpec{
+				Type:      corev1.ServiceTypeNodePort,
+				ClusterIP: address,
+				Ports:     []corev1.ServicePort{{Port: 80, NodePort: port}},
+			},
+		}, metav1.CreateOptions{})
 	}
 	first := must(create("a", "", 0)).Spec
 	address, port := first.ClusterIP, first.Ports[0].NodePort
-	_, sameAddress := create("b", address, 0)
-	if _, samePort := create("b", "", port); !apierrors.IsInvalid(sameAddress) || !apierrors.IsInvalid(samePort) {
-		t.Fatalf("duplicates got %v and %v", sameAddress, samePort)
+	if _, err := create("b", address, 0); !apierrors.IsInvalid(err) {
+		t.Fatalf("Service with a duplicate address: got %v, want Invalid", err)
+	}
+	if _, err := create("b", "", port); !apierrors.IsInvalid(err) {
+		t.Fatalf("Service with a duplicate port: got %v, want Invalid", err)
 	}
 	f.client.CoreV1().Services(f.namespace).Delete(t.Context(), "a", metav1.DeleteOptions{})
-	if again := must(create("c", address, port)).Spec; again.ClusterIP != address || again.Ports[0].NodePort != port {
-		t.Error("requested values were replaced:", again)
+	again := must(create("c", address, port)).Spec
+	if again.ClusterIP != address {
+		t.Errorf("requested address: got %s, want %s", again.ClusterIP, address)
+	}
+	if got := again.Ports[0].NodePort; got != port {
+		t.Errorf("requested port: got %d, want %d", got, port)
 	}
 }
 
@@ -88,11 +115,15 @@ func TestEventsAreStoredWhenThatMatters(t *testing.T) {
 	f := newFixture(t)
 	events := f.client.CoreV1().Events(f.namespace)
 	create := func(metadata metav1.ObjectMeta) (*corev1.Event, error) {
-		return events.Create(t.Context(), &corev1.Event{ObjectMeta: metadata, InvolvedObject: corev1.ObjectReference{Namespace: f.namespace}}, metav1.CreateOptions{})
+		return events.Create(t.Context(), &corev1.Event{
+			ObjectMeta:     metadata,
+			InvolvedObject: corev1.ObjectReference{Namespace: f.namespace},
+		}, metav1.CreateOptions{})
 	}
 	for name, isServed := range map[string]func() bool{
 		"list": func() bool {
-			return len(must(events.List(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=list"})).Items) == 1
+			options := metav1.ListOptions{FieldSelector: "metadata.name=list"}
+			return len(must(events.List(t.Context(), options)).Items) == 1
 		},
 		"generate": func() bool { return must(create(metav1.ObjectMeta{GenerateName: "a-"})).Name != "" },
 		"duplicate": func() bool {
@@ -102,8 +133,12 @@ func TestEventsAreStoredWhenThatMatters(t *testing.T) {
 	} {
 		f.begin(nil, nil)
 		before := server.Storage.Revision()
-		if must(create(metav1.ObjectMeta{Name: name})); server.Storage.Revision() != before || !isServed() {
-			t.Error(name)
+		must(create(metav1.ObjectMeta{Name: name}))
+		if got := server.Storage.Revision(); got != before {
+			t.Errorf("%s: revision after a new Event: got %d, want %d as before", name, got, before)
+		}
+		if !isServed() {
+			t.Errorf("%s: the request is served as if Events were stored: got false, want true", name)
 		}
 	}
 }

@@ -42,8 +42,10 @@ func TestMain(m *testing.M) {
 	client.Begin(0)
 	shared = &Proxy{World: world, Upstream: client, Kinds: must(apiserver.NewKinds(server.Config))}
 	world.Reset(time.Time{}, 0)
-	must(world.Start(lockstep.Program{Command: []string{"sleep", "infinity"}, Stdout: io.Discard})) // sockets are read after its turns
-	address = must(world.Listen(nil, lockstep.Loopback(0), func(c *lockstep.Conn) { lockstep.ServeHTTP(c, nil, shared.Handle) })).Address.String()
+	// Sockets are read after this program's turns.
+	must(world.Start(lockstep.Program{Command: []string{"sleep", "infinity"}, Stdout: io.Discard}))
+	serve := func(c *lockstep.Conn) { lockstep.ServeHTTP(c, nil, shared.Handle) }
+	address = must(world.Listen(nil, lockstep.Loopback(0), serve)).Address.String()
 	go func() {
 		for ; ; time.Sleep(time.Millisecond) {
 			inTurn(func() any { world.Settle(lockstep.Always); return nil })
@@ -65,6 +67,15 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
+}
+
+// streamingList returns the options of a watch that starts with a consistent list.
+func streamingList() metav1.ListOptions {
+	return metav1.ListOptions{
+		SendInitialEvents:    new(true),
+		AllowWatchBookmarks:  true,
+		ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan,
+	}
 }
 
 // fixture is a run with its own namespace.
@@ -103,15 +114,24 @@ func (f *fixture) Record(w *protocol.WriteRecord) {
 
 func newFixture(t *testing.T) *fixture {
 	admin := kubernetes.NewForConfigOrDie(server.Config).CoreV1()
-	name := must(admin.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})).Name
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}
+	name := must(admin.Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{})).Name
 	client := kubernetes.NewForConfigOrDie(&rest.Config{Host: address, QPS: -1})
-	return &fixture{t: t, namespace: name, direct: admin.ConfigMaps(name), client: client, proxied: client.CoreV1().ConfigMaps(name)}
+	return &fixture{
+		t:         t,
+		namespace: name,
+		direct:    admin.ConfigMaps(name),
+		client:    client,
+		proxied:   client.CoreV1().ConfigMaps(name),
+	}
 }
 
 // begin starts a session, and lets arm begin a fault in it. Both arguments may be nil.
 func (f *fixture) begin(trigger *protocol.Trigger, arm func(*Session)) {
 	f.session = inTurn(func() *Session {
-		shared.Session = shared.NewSession(Config{Host: f, Stubs: f, Interceptor: f, Trigger: trigger, MaxHold: time.Hour})
+		shared.Session = shared.NewSession(Config{
+			Host: f, Stubs: f, Interceptor: f, Trigger: trigger, MaxHold: time.Hour,
+		})
 		if arm != nil {
 			arm(shared.Session)
 		}
@@ -143,7 +163,7 @@ func (f *fixture) advance(d time.Duration, releases bool) {
 	if until, isHeld := f.session.Deadline(); isHeld {
 		f.session.hold.until = until.Add(-d)
 	}
-	if f.session.Advance() != releases {
-		f.t.Fatalf("after %v, Advance must return %v", d, releases)
+	if got := f.session.Advance(); got != releases {
+		f.t.Fatalf("Advance after %v: got %v, want %v", d, got, releases)
 	}
 }

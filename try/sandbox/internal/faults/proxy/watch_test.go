@@ -35,7 +35,7 @@ func expectEvents(t *testing.T, w events.Interface, want ...string) {
 		}
 	}
 	if !slices.Equal(got, want) {
-		t.Fatalf("got %q, want %q", got, want)
+		t.Fatalf("events: got %q, want %q", got, want)
 	}
 }
 
@@ -55,13 +55,25 @@ func TestOnlyPermittedReadsAreStale(t *testing.T) {
 		list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: version}))
 		must(f.proxied.Get(t.Context(), "old", metav1.GetOptions{ResourceVersion: version}))
 		_, err := f.proxied.Get(t.Context(), "new", metav1.GetOptions{ResourceVersion: version})
-		if signs := []bool{len(list.Items) == 1, err != nil, f.fired(), inTurn(f.session.HadStaleTolerantRead), len(inTurn(f.session.StaleReadable)) == 1}; slices.Contains(signs, version != "0") {
-			t.Errorf("resourceVersion %q: signs of staleness: %v", version, signs)
+		for sign, got := range map[string]bool{
+			"the list has one item":        len(list.Items) == 1,
+			"reading the new object fails": err != nil,
+			"the fault has fired":          f.fired(),
+			"HadStaleTolerantRead":         inTurn(f.session.HadStaleTolerantRead),
+			"StaleReadable has one entry":  len(inTurn(f.session.StaleReadable)) == 1,
+		} {
+			if want := version == "0"; got != want {
+				t.Errorf("resourceVersion %q: %s: got %v, want %v", version, sign, got, want)
+			}
 		}
 	}
 	f = staleFixture(t, "/Secret")
-	if list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"})); len(list.Items) != 2 || f.fired() {
-		t.Error("another kind is stale")
+	list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
+	if got := len(list.Items); got != 2 {
+		t.Errorf("ConfigMaps while only Secrets are stale: got %d, want 2", got)
+	}
+	if f.fired() {
+		t.Error("fired after a list of another kind: got true, want false")
 	}
 }
 
@@ -78,7 +90,7 @@ func TestAStaleCacheCatchesUpAfterTheElection(t *testing.T) {
 	f.advance(time.Minute, true)
 	expectEvents(t, w, "ADDED new")
 	if !f.session.stale.affects("example.dev/App") {
-		t.Error("custom kinds must catch up last")
+		t.Error("a custom kind is stale after the built-in ones caught up: got false, want true")
 	}
 	f.advance(time.Minute, true)
 	f.advance(time.Hour, false)
@@ -86,12 +98,16 @@ func TestAStaleCacheCatchesUpAfterTheElection(t *testing.T) {
 
 func TestInitialEventsAreStaleOnlyAtAnyVersion(t *testing.T) {
 	f := staleFixture(t, "")
-	streaming := metav1.ListOptions{SendInitialEvents: new(true), AllowWatchBookmarks: true, ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
-	if _, err := f.proxied.Watch(t.Context(), streaming); !apierrors.IsInvalid(err) || !inTurn(f.session.StreamsLists) {
-		t.Error("a consistent streaming list must be refused:", err)
+	streaming := streamingList()
+	if _, err := f.proxied.Watch(t.Context(), streaming); !apierrors.IsInvalid(err) {
+		t.Errorf("consistent streaming list: got %v, want Invalid", err)
+	}
+	if !inTurn(f.session.StreamsLists) {
+		t.Error("StreamsLists: got false, want true")
 	}
 	streaming.ResourceVersion = "0"
-	list, plain := must(f.proxied.Watch(t.Context(), streaming)), must(f.proxied.Watch(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
+	list := must(f.proxied.Watch(t.Context(), streaming))
+	plain := must(f.proxied.Watch(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
 	expectEvents(t, list, "ADDED old", "BOOKMARK true")
 	expectEvents(t, plain, "ADDED old")
 	for range maxWriteRepeats { // a retry loop ends the hold without any time passing
@@ -106,7 +122,7 @@ func TestADelayIsBounded(t *testing.T) {
 	f.begin(nil, func(s *Session) { s.DelayWatch("/ConfigMap", 500*time.Second) })
 	w := must(f.proxied.Watch(t.Context(), metav1.ListOptions{}))
 	if f.advance(time.Hour, false); f.fired() {
-		t.Fatal("it fired without an event")
+		t.Fatal("fired without an event: got true, want false")
 	}
 	for f.create("a"); !f.fired(); {
 		expectEvents(t, w)
@@ -125,15 +141,16 @@ func TestADisconnectedWatchMustListAgain(t *testing.T) {
 		w := must(f.proxied.Watch(t.Context(), from))
 		inTurn(func() any { f.session.Disconnect(kind); return nil })
 		f.do("create b")
-		if f.advance(0, true); f.fired() != (kind == "/ConfigMap") {
-			t.Fatal(kind, "fired:", f.fired())
+		f.advance(0, true)
+		if got, want := f.fired(), kind == "/ConfigMap"; got != want {
+			t.Fatalf("fired after disconnecting %s: got %v, want %v", kind, got, want)
 		}
 		if kind == "/Secret" {
 			expectEvents(t, w, "ADDED b")
 			continue
 		}
 		if e, isOpen := <-w.ResultChan(); isOpen {
-			t.Fatal(e)
+			t.Fatalf("disconnected watch: got the event %v, want it closed", e)
 		}
 		expectEvents(t, must(f.proxied.Watch(t.Context(), from)), "ERROR 410")
 		expectEvents(t, must(f.proxied.Watch(t.Context(), metav1.ListOptions{})), "ADDED a", "ADDED b")
