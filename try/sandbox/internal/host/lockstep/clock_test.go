@@ -34,7 +34,8 @@ func TestProgramsWaitInVirtualTime(t *testing.T) {
 
 // java returns the command that runs a program of testdata.
 func (f *fixture) java(file string) []string {
-	if modules, _ := exec.Command("java", "--list-modules").Output(); !strings.Contains(string(modules), "jdk.compiler") {
+	modules, _ := exec.Command("java", "--list-modules").Output()
+	if !strings.Contains(string(modules), "jdk.compiler") {
 		f.Skip("no Java installation with a compiler")
 	}
 	return []string{"java", "-XX:TieredStopAtLevel=1", "testdata/" + file}
@@ -55,8 +56,11 @@ func TestRealTimeEndsNoWait(t *testing.T) {
 	for began := time.Now(); time.Since(began) < 200*time.Millisecond; {
 		f.Settle(Always)
 	}
-	if passed := f.Now().Sub(epoch); p.Exited() || passed > time.Millisecond {
-		t.Fatalf("exited: %v, after %v", p.Exited(), passed)
+	if p.Exited() {
+		t.Fatal("Exited without a jump: got true, want false")
+	}
+	if passed := f.Now().Sub(epoch); passed > time.Millisecond {
+		t.Fatalf("virtual time without a jump: got %v, want at most 1ms", passed)
 	}
 }
 
@@ -72,7 +76,7 @@ func TestWallCommandFollowsTheClockBackwardsWithRealTimers(t *testing.T) {
 	lines := bufio.NewScanner(output)
 	for _, want := range []int64{3600, 0} {
 		if lines.Scan(); lines.Text() != fmt.Sprint(epoch.Unix()+want) {
-			t.Errorf("got %q, want %d s after the epoch", lines.Text(), want)
+			t.Errorf("printed time: got %q, want %d", lines.Text(), epoch.Unix()+want)
 		}
 		f.Set(epoch)
 	}
@@ -97,11 +101,12 @@ func TestASignalfdInAnEpollSetEndsTheWait(t *testing.T) {
 
 func TestOpeningAFIFOWaitsForTheOtherEnd(t *testing.T) {
 	for name, script := range map[string]string{
-		"the reader is first":        `(sleep 5; date +%s >a) & cat a`,
-		"the writer is first":        `(sleep 5; cat a >/dev/null) & echo >a; date +%s`,
-		"the writer sends nothing":   `(sleep 5; : >a) & cat $PWD/a; date +%s`,
-		"each opens both ends first": `(sleep 5; exec 3>a 4<b; read line <&4; echo $line >&3) & exec 3<a 4>b; date +%s >&4; cat <&3`,
-		"a signal ends the wait":     `timeout 5 cat a || date +%s`,
+		"the reader is first":      `(sleep 5; date +%s >a) & cat a`,
+		"the writer is first":      `(sleep 5; cat a >/dev/null) & echo >a; date +%s`,
+		"the writer sends nothing": `(sleep 5; : >a) & cat $PWD/a; date +%s`,
+		"each opens both ends first": `(sleep 5; exec 3>a 4<b; read line <&4; echo $line >&3) & ` +
+			`exec 3<a 4>b; date +%s >&4; cat <&3`,
+		"a signal ends the wait": `timeout 5 cat a || date +%s`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -131,7 +136,7 @@ func TestAnIdleGoProgramHasNoTimersButItsOwn(t *testing.T) {
 		jumps++
 	}
 	if jumps > 3 {
-		t.Errorf("it took %d jumps", jumps)
+		t.Errorf("jumps until the exit: got %d, want at most 3", jumps)
 	}
 }
 
@@ -140,8 +145,12 @@ func TestPausedProcessMissesTime(t *testing.T) {
 	paused, other := f.start("sh", "-c", "sleep 100; date +%s"), f.start(os.Args[0], "sleep")
 	f.Settle(Always)
 	paused.SetPaused(true)
-	if f.finish(other); f.NextTimer() != Never || paused.Exited() {
-		t.Fatal("the paused process ran or has a timer")
+	f.finish(other)
+	if got := f.NextTimer(); got != Never {
+		t.Fatalf("NextTimer with only a paused process: got %v, want Never", got)
+	}
+	if paused.Exited() {
+		t.Fatal("Exited of the paused process: got true, want false")
 	}
 	paused.SetPaused(false)
 	f.Settle(Always)
@@ -168,8 +177,9 @@ server.send(b"x"), server.recv(1), print(int(time.time()))`, outputOf(server))
 func TestOpenStatesWhyItFails(t *testing.T) {
 	f := newFixture(t)
 	p := f.start(os.Args[0], "open") // it is already on a clock
-	if f.finish(p); !strings.Contains(outputOf(p), "no room for a patch") {
-		t.Errorf("got %q", outputOf(p))
+	f.finish(p)
+	if got, want := outputOf(p), "no room for a patch"; !strings.Contains(got, want) {
+		t.Errorf("error of Open: got %q, want %q in it", got, want)
 	}
 }
 
@@ -177,7 +187,7 @@ func TestStartRejectsAFileThatIsNotAProgram(t *testing.T) {
 	f, path := newFixture(t), filepath.Join(t.TempDir(), "text")
 	os.WriteFile(path, []byte("text"), 0o755)
 	if _, err := f.Start(Program{Command: []string{path}}); !errors.Is(err, syscall.ENOEXEC) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("Start of a text file: got %v, want %v", err, syscall.ENOEXEC)
 	}
 }
 
@@ -194,7 +204,7 @@ func followTicks(t testing.TB, count int) {
 		f.Settle(Always)
 		now := f.Now().Unix() - epoch.Unix()
 		if f.expectTime(p, now-1, now); f.NextTimer() == Never {
-			t.Fatal("idle before the next timer was set")
+			t.Fatal("NextTimer after a tick: got Never, want the next tick")
 		}
 	}
 }

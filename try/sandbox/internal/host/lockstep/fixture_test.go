@@ -104,7 +104,8 @@ func blockAGoroutine(call string) {
 			case "epoll_wait": // as fsnotify does before 1.6
 				unix.EpollWait(poller, events, -1)
 			case "epoll_pwait":
-				unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(poller), uintptr(unsafe.Pointer(&events[0])), 1, math.MaxUint32, 0, 0)
+				unix.Syscall6(unix.SYS_EPOLL_PWAIT,
+					uintptr(poller), uintptr(unsafe.Pointer(&events[0])), 1, math.MaxUint32, 0, 0)
 			case "futex":
 				unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&word)), 0, 0, 0, 0, 0)
 			case "nanosleep":
@@ -158,7 +159,7 @@ func (f *fixture) startAs(program Program) *Process {
 
 func (f *fixture) finish(p *Process) {
 	if f.Helper(); !f.Await(time.Hour, p.Exited) {
-		f.Fatalf("it did not end (%v): %s", f.Err(), outputOf(p))
+		f.Fatalf("the program has not exited after an hour; error: %v, output: %s", f.Err(), outputOf(p))
 	}
 }
 
@@ -169,7 +170,8 @@ func (f *fixture) expectTime(p *Process, from, to int64) {
 	f.Helper()
 	printed, _ := strconv.ParseInt(p.Stdout.(*process.Tail).LastLine(), 10, 64)
 	if seconds := printed - epoch.Unix(); seconds < from || seconds > to {
-		f.Fatalf("got %q, want %d to %d seconds after %d", outputOf(p), from, to, epoch.Unix())
+		f.Fatalf("printed time: got %q, want %d to %d seconds after %d",
+			outputOf(p), from, to, epoch.Unix())
 	}
 }
 

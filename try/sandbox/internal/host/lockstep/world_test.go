@@ -35,13 +35,16 @@ for (const i of [0, 1, 2, 3]) require("http").get(process.env.URL + "/" + i, res
 				f.check(f.Reset(epoch, 7))
 				p := f.startAs(Program{Command: command, Environment: environment, Seed: seed})
 				if f.finish(p); len(paths) != 8 {
-					t.Fatalf("got the requests %q and the output %q", paths, outputOf(p))
+					t.Fatalf("requested paths: got %q, want /0 to /3; output: %q", paths, outputOf(p))
 				}
 				return outputOf(p) + paths + f.Now().String()
 			}
 			first, other, again := run(1), run(2), run(1)
-			if first != again || first[:12] == other[:12] {
-				t.Errorf("seed 1 gave %q and %q, and seed 2 gave %q", first, again, other)
+			if first != again {
+				t.Errorf("second run with seed 1:\n got %q\nwant %q", again, first)
+			}
+			if first[:12] == other[:12] {
+				t.Errorf("run with seed 2: got %q, want another start than %q", other, first[:12])
 			}
 		})
 	}
@@ -50,7 +53,10 @@ for (const i of [0, 1, 2, 3]) require("http").get(process.env.URL + "/" + i, res
 func TestOrderSeedsVaryRequestsAndThreads(t *testing.T) {
 	f, paths := newFixture(t), ""
 	environment := f.serve(&paths)
-	for _, command := range [][]string{{os.Args[0], "requests"}, {"sh", "-c", "for i in 0 1 2 3; do echo $i & done; wait"}} {
+	for _, command := range [][]string{
+		{os.Args[0], "requests"},
+		{"sh", "-c", "for i in 0 1 2 3; do echo $i & done; wait"},
+	} {
 		var orders []string
 		for order := range uint64(6) {
 			paths = ""
@@ -59,8 +65,9 @@ func TestOrderSeedsVaryRequestsAndThreads(t *testing.T) {
 			f.finish(p)
 			orders = append(orders, paths+outputOf(p))
 		}
-		if slices.Sort(orders); len(slices.Compact(orders)) < 3 {
-			t.Errorf("%s: got only the orders %q", command[0], orders)
+		slices.Sort(orders)
+		if distinct := slices.Compact(orders); len(distinct) < 3 {
+			t.Errorf("distinct orders of %s: got %q, want at least 3", command[0], distinct)
 		}
 	}
 }
@@ -69,10 +76,16 @@ func TestDataLargerThanAnyBufferGetsThrough(t *testing.T) {
 	f, paths := newFixture(t), ""
 	const size = 24 << 20
 	output, code, err := f.Run(Program{
-		Command: []string{"sh", "-c", "cat | curl -s --data-binary @- $URL | cat"}, Environment: f.serve(&paths), Stdin: []byte(strings.Repeat("a", size)),
+		Command:     []string{"sh", "-c", "cat | curl -s --data-binary @- $URL | cat"},
+		Environment: f.serve(&paths),
+		Stdin:       []byte(strings.Repeat("a", size)),
 	})
-	if len(output) != size || code != 0 || err != nil || f.WasPreempted {
-		t.Errorf("got %d bytes, code %d, error %v", len(output), code, err)
+	f.check(err)
+	if len(output) != size || code != 0 {
+		t.Errorf("Run: got %d bytes and exit code %d, want %d and 0", len(output), code, size)
+	}
+	if f.WasPreempted {
+		t.Error("WasPreempted: got true, want false")
 	}
 }
 
@@ -91,24 +104,37 @@ func TestAThreadMaySpinForAResponse(t *testing.T) {
 				f.check(f.Reset(epoch, 0))
 				p := f.startAs(Program{Command: command, Environment: environment})
 				f.finish(p)
-				if passed := f.Now().Sub(epoch); f.WasPreempted || p.ExitCode() != 0 || passed > time.Second {
-					t.Fatalf("preempted: %v, after %v: %s", f.WasPreempted, passed, outputOf(p))
+				if f.WasPreempted {
+					t.Fatalf("WasPreempted: got true, want false; output: %s", outputOf(p))
+				}
+				if got := p.ExitCode(); got != 0 {
+					t.Fatalf("exit code: got %d, want 0; output: %s", got, outputOf(p))
+				}
+				if passed := f.Now().Sub(epoch); passed > time.Second {
+					t.Fatalf("virtual time: got %v, want at most 1s; output: %s", passed, outputOf(p))
 				}
 				return outputOf(p)
 			}
 			if first, again := run(), run(); first != again {
-				t.Errorf("got %s and %s", first, again)
+				t.Errorf("output of the second run: got %s, want %s", again, first)
 			}
 		})
 	}
 }
 
 func TestAComputationIsNotPreempted(t *testing.T) {
-	for _, command := range [][]string{{os.Args[0], "compute"}, {python, "-Sc", "for i in range(2_000_000): pass"}} {
+	for _, command := range [][]string{
+		{os.Args[0], "compute"},
+		{python, "-Sc", "for i in range(2_000_000): pass"},
+	} {
 		f := newFixture(t)
 		p := f.start(command...)
-		if f.finish(p); f.WasPreempted || f.HasSpun || p.ExitCode() != 0 {
-			t.Errorf("%s: preempted: %v, spun: %v: %s", command[0], f.WasPreempted, f.HasSpun, outputOf(p))
+		if f.finish(p); f.WasPreempted || f.HasSpun {
+			t.Errorf("%s: got WasPreempted %v and HasSpun %v, want neither",
+				command[0], f.WasPreempted, f.HasSpun)
+		}
+		if got := p.ExitCode(); got != 0 {
+			t.Errorf("%s: got exit code %d, want 0; output: %s", command[0], got, outputOf(p))
 		}
 	}
 }
@@ -119,7 +145,7 @@ func TestTimePassesDuringAnEndlessSpin(t *testing.T) {
 	f.Settle(Always)
 	f.Advance(time.Minute)
 	if f.Settle(Always); !f.HasSpun || f.WasPreempted {
-		t.Errorf("preempted: %v, spun: %v", f.WasPreempted, f.HasSpun)
+		t.Errorf("got HasSpun %v and WasPreempted %v, want true and false", f.HasSpun, f.WasPreempted)
 	}
 }
 
@@ -132,8 +158,8 @@ s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 0)
 for _ in range(50):
     for part in b"GET /a HTTP/1.1\r\n", b"Host: a\r\n", b"\r\n": s.send(part)
     s.recv(1000)`}}))
-	if paths != strings.Repeat("/a", 50) {
-		t.Errorf("got %q", paths)
+	if want := strings.Repeat("/a", 50); paths != want {
+		t.Errorf("requested paths: got %q, want %q", paths, want)
 	}
 }
 
@@ -144,7 +170,7 @@ func TestSourcePortsRepeat(t *testing.T) {
 		t.Skip("no PID namespace")
 	}
 	if !f.isolated {
-		t.Fatal("the tracer has no namespaces, although this machine allows them")
+		t.Fatal("isolated on a machine that allows namespaces: got false, want true")
 	}
 	environment := f.serve(&paths)
 	for range 3 {
@@ -155,8 +181,9 @@ for header in "Accept: */*", "Connection: close":
     with socket.create_connection(os.environ["URL"].removeprefix("http://").split(":")) as s:
         s.send(f"GET /a HTTP/1.1\r\nHost: a\r\n{header}\r\n\r\n".encode())
         s.recv(1000), print(s.getsockname()[1])`}})
-		if f.finish(p); outputOf(p) != "61000\n61001" {
-			t.Fatalf("got %q", outputOf(p))
+		f.finish(p)
+		if got, want := outputOf(p), "61000\n61001"; got != want {
+			t.Fatalf("source ports: got %q, want %q", got, want)
 		}
 	}
 }
@@ -165,8 +192,10 @@ func TestAControllerDoesNotRunDuringACommand(t *testing.T) {
 	f := newFixture(t)
 	controller := f.start("sh", "-c", "sleep 1; date +%s")
 	f.Settle(Always)
-	if _, _, err := f.Run(Program{Command: []string{"sleep", "10"}}); err != nil || controller.Exited() {
-		t.Fatal("error:", err)
+	_, _, err := f.Run(Program{Command: []string{"sleep", "10"}})
+	f.check(err)
+	if controller.Exited() {
+		t.Fatal("Exited of the controller after the command: got true, want false")
 	}
 	f.finish(controller)
 	f.expectTime(controller, 10, 10)
@@ -186,7 +215,8 @@ func TestKillEndsDescendantsAndTheirConnections(t *testing.T) {
 	wasOpen := isOpen
 	p.Kill()
 	if f.Settle(Always); !wasOpen || isOpen {
-		t.Errorf("open before: %v, and after: %v", wasOpen, isOpen)
+		t.Errorf("connection is open before and after Kill: got %v and %v, want true and false",
+			wasOpen, isOpen)
 	}
 }
 
@@ -208,7 +238,7 @@ func TestAbortEndsATurn(t *testing.T) {
 	f.start("sh", "-c", "while :; do : >/dev/null; done")
 	time.AfterFunc(100*time.Millisecond, f.Abort)
 	if f.Settle(Always); f.Err() != ErrAborted {
-		t.Error(f.Err())
+		t.Errorf("Err after Abort: got %v, want %v", f.Err(), ErrAborted)
 	}
 	f.check(f.Reset(epoch, 0))
 	f.finish(f.start("true"))
@@ -218,7 +248,8 @@ func TestRealTimeServesRequests(t *testing.T) {
 	f, paths := &fixture{t, Real()}, ""
 	defer f.Close()
 	f.check(f.Reset(epoch, 0))
-	if f.finish(f.startAs(Program{Command: []string{os.Args[0], "requests"}, Environment: f.serve(&paths)})); len(paths) != 8 {
-		t.Errorf("got %q", paths)
+	f.finish(f.startAs(Program{Command: []string{os.Args[0], "requests"}, Environment: f.serve(&paths)}))
+	if len(paths) != 8 {
+		t.Errorf("requested paths: got %q, want /0 to /3", paths)
 	}
 }
