@@ -37,7 +37,7 @@ func simulate(t *testing.T, next func(time.Time) time.Time, limit int, write wri
 		o.now = o.now.Add(min(left, o.Jump(o.now, 500*time.Millisecond)))
 		o.Jumped(0)
 	}
-	t.Fatal("no convergence")
+	t.Fatalf("no convergence after %d jumps and %d writes", o.jumps, len(o.writes))
 	return o
 }
 
@@ -59,7 +59,9 @@ func numbered(n int, _ time.Time) []Change { return create("db-", n) }
 
 func TestPeriodicWritersConverge(t *testing.T) {
 	for want, write := range map[string]writer{
-		"a[status.time]": func(_ int, now time.Time) []Change { return set("status.time", now.Format(time.RFC3339Nano)) },
+		"a[status.time]": func(_ int, now time.Time) []Change {
+			return set("status.time", now.Format(time.RFC3339Nano))
+		},
 		"a[status.unix]": func(_ int, now time.Time) []Change { return set("status.unix", now.UnixMilli()) },
 		"a[status.flag]": func(n int, _ time.Time) []Change { return set("status.flag", n%2) },
 		"a[data]":        func(_ int, now time.Time) []Change { return set(fmt.Sprint("data.", now.Unix()), "ok") },
@@ -69,12 +71,21 @@ func TestPeriodicWritersConverge(t *testing.T) {
 	} {
 		for _, period := range []time.Duration{time.Second, 10 * time.Minute} {
 			o := simulate(t, every(period), -1, write)
+			name := fmt.Sprint(want, " every ", period)
 			got := o.Periodic(o.now)
-			if len(got) != 1 || fmt.Sprint(got[0].Name, got[0].Paths) != want || len(o.writes) > 80 || !o.LastChange(o.now).IsZero() {
-				t.Errorf("%s every %v: %v after %d writes", want, period, got, len(o.writes))
+			if len(got) != 1 || fmt.Sprint(got[0].Name, got[0].Paths) != want {
+				t.Errorf("%s: Periodic: got %v, want only %s", name, got, want)
 			}
-			if o.writes[1].IsPeriodic(o.now) || !o.writes[2].IsPeriodic(o.now) {
-				t.Errorf("%s every %v: exactly the first two writes must be tested", want, period)
+			if len(o.writes) > 80 {
+				t.Errorf("%s: writes until convergence: got %d, want at most 80", name, len(o.writes))
+			}
+			if got := o.LastChange(o.now); !got.IsZero() {
+				t.Errorf("%s: LastChange: got %v, want the zero time", name, got)
+			}
+			second, third := o.writes[1].IsPeriodic(o.now), o.writes[2].IsPeriodic(o.now)
+			if second || !third {
+				t.Errorf("%s: IsPeriodic of the second and third write: got %v and %v, want false and true",
+					name, second, third)
 			}
 		}
 	}
@@ -88,7 +99,7 @@ func TestAGenerationIsNoProgress(t *testing.T) {
 		last = tracker.Observe(start.Add(time.Duration(n)*time.Minute), set("status.observedGeneration", n))
 	}
 	if last.Relevant {
-		t.Error("it still restarts the horizon")
+		t.Error("Relevant for the fifth observedGeneration: got true, want false")
 	}
 }
 
@@ -97,13 +108,24 @@ func TestFiniteProgressIsNotPeriodic(t *testing.T) {
 	for name, write := range map[string]writer{"counter": counter, "replicas": numbered, "stamped": stamped} {
 		for _, period := range []time.Duration{time.Second, 3 * time.Minute, 12 * time.Minute} {
 			o := simulate(t, every(period), 20, write)
-			if len(o.writes) != 20 || len(o.Periodic(o.now)) > 0 || o.writes[19].IsPeriodic(o.now) || o.LastChange(o.now).Sub(start) < 19*period {
-				t.Errorf("%s every %v: %v after %d writes", name, period, o.Periodic(o.now), len(o.writes))
+			name := fmt.Sprint(name, " every ", period)
+			if len(o.writes) != 20 {
+				t.Errorf("%s: writes until convergence: got %d, want 20", name, len(o.writes))
+				continue
+			}
+			if got := o.Periodic(o.now); len(got) > 0 {
+				t.Errorf("%s: Periodic: got %v, want none", name, got)
+			}
+			if o.writes[19].IsPeriodic(o.now) {
+				t.Errorf("%s: IsPeriodic of the last write: got true, want false", name)
+			}
+			if got, want := o.LastChange(o.now).Sub(start), 19*period; got < want {
+				t.Errorf("%s: time until LastChange: got %v, want at least %v", name, got, want)
 			}
 		}
 	}
 	if o := simulate(t, every(time.Minute), 100, counter); !o.MayBeProgressing(o.now) {
-		t.Error("a long count cannot be extended")
+		t.Error("MayBeProgressing during a long count: got false, want true")
 	}
 }
 
@@ -114,17 +136,22 @@ func TestALateReturnToAnEarlierValueIsNotPeriodic(t *testing.T) {
 		tracker.Jumped(0)
 		tracker.Observe(now, set("status.ready", n%2))
 	}
-	if end := tracker.Deadline(now); len(tracker.Periodic(end)) > 0 || !tracker.LastChange(end).Equal(now) {
-		t.Error(tracker.Periodic(end), tracker.LastChange(end))
+	end := tracker.Deadline(now)
+	if got := tracker.Periodic(end); len(got) > 0 {
+		t.Errorf("Periodic: got %v, want none", got)
+	}
+	if got := tracker.LastChange(end); !got.Equal(now) {
+		t.Errorf("LastChange: got %v, want %v", got, now)
 	}
 }
 
 func TestAQuietHorizonTakesFewJumps(t *testing.T) {
 	if o := simulate(t, every(horizon), 1, counter); o.jumps > 45 || o.now.Sub(start) < horizon {
-		t.Errorf("%d jumps in %v", o.jumps, o.now.Sub(start))
+		t.Errorf("convergence: got %d jumps in %v, want at most 45 in at least %v",
+			o.jumps, o.now.Sub(start), horizon)
 	}
 	if o := simulate(t, every(horizon), 2, counter); len(o.writes) != 2 {
-		t.Error("a timer as long as the horizon did not fire")
+		t.Errorf("writes with a timer as long as the horizon: got %d, want 2", len(o.writes))
 	}
 }
 
@@ -133,12 +160,15 @@ func TestCronTicksAreOnTime(t *testing.T) {
 		next := func(now time.Time) time.Time { return now.Truncate(period).Add(period + 100*time.Millisecond) }
 		o := simulate(t, next, -1, func(n int, now time.Time) []Change {
 			if late := now.Sub(start.Truncate(period)) - time.Duration(n)*period; n > 0 && late > time.Second {
-				t.Errorf("tick %d is %v late", n, late)
+				t.Errorf("delay of tick %d every %v: got %v, want at most 1s", n, period, late)
 			}
 			return create("tick-", now.Unix()/60)
 		})
-		if len(o.writes) > 20 || len(o.Periodic(o.now)) != 1 {
-			t.Errorf("%v after %d ticks", o.Periodic(o.now), len(o.writes))
+		if len(o.writes) > 20 {
+			t.Errorf("ticks every %v until convergence: got %d, want at most 20", period, len(o.writes))
+		}
+		if got := o.Periodic(o.now); len(got) != 1 {
+			t.Errorf("Periodic with ticks every %v: got %v, want 1 entry", period, got)
 		}
 	}
 }
@@ -146,8 +176,9 @@ func TestCronTicksAreOnTime(t *testing.T) {
 func TestWritesWithoutJumpsAreNeverPeriodic(t *testing.T) {
 	tracker := NewTracker(horizon, start)
 	for n := range 200 {
-		if now := start.Add(time.Duration(n) * time.Second); !tracker.Observe(now, set("status.time", now)).Relevant {
-			t.Fatalf("write %d is not relevant", n)
+		now := start.Add(time.Duration(n) * time.Second)
+		if !tracker.Observe(now, set("status.time", now)).Relevant {
+			t.Fatalf("Relevant for write %d: got false, want true", n)
 		}
 	}
 }
@@ -155,12 +186,20 @@ func TestWritesWithoutJumpsAreNeverPeriodic(t *testing.T) {
 func TestDiffNamesTheChangedFields(t *testing.T) {
 	parse := func(n int) *unstructured.Unstructured {
 		o := &unstructured.Unstructured{}
-		o.UnmarshalJSON(fmt.Appendf(nil, `{"kind": "A", "metadata": {"resourceVersion": "%d"}, "status": {
-			"active": [{"name": "job-%[1]d"}], "conditions": [{"type": "Ready", "status": "True", "n": %[1]d}]}}`, n))
+		o.UnmarshalJSON(fmt.Appendf(nil, `{
+			"kind": "A",
+			"metadata": {"resourceVersion": "%d"},
+			"status": {
+				"active": [{"name": "job-%[1]d"}],
+				"conditions": [{"type": "Ready", "status": "True", "n": %[1]d}]
+			}
+		}`, n))
 		return o
 	}
-	if got := Diff(parse(1), parse(2)); len(got) != 2 || got[0].Path != "status.active" || got[1].Path != "status.conditions[Ready].n" {
-		t.Errorf("%+v", got)
+	const first, second = "status.active", "status.conditions[Ready].n"
+	got := Diff(parse(1), parse(2))
+	if len(got) != 2 || got[0].Path != first || got[1].Path != second {
+		t.Errorf("Diff: got %+v, want the paths %s and %s", got, first, second)
 	}
 }
 
@@ -173,19 +212,34 @@ func TestShortTimersEndForTickersAndPolls(t *testing.T) {
 	}
 	var ticks, polls, works ShortTimers
 	poll := func(int) { polls.Requested("same") }
-	got := [...]int{count(&ticks, func(int) {}), count(&polls, poll), count(&polls, poll), count(&works, func(n int) { works.Requested(fmt.Sprint(n)) })}
-	if got != [...]int{3, 3 + pollsMax, 0, 100} {
-		t.Error(got)
+	work := func(n int) { works.Requested(fmt.Sprint(n)) }
+	for _, c := range []struct {
+		name      string
+		got, want int
+	}{
+		{name: "a ticker", got: count(&ticks, func(int) {}), want: 3},
+		{name: "a poll", got: count(&polls, poll), want: 3 + pollsMax},
+		{name: "the same poll again", got: count(&polls, poll), want: 0},
+		{name: "new requests", got: count(&works, work), want: 100},
+	} {
+		if c.got != c.want {
+			t.Errorf("short jumps for %s: got %d, want %d", c.name, c.got, c.want)
+		}
 	}
 }
 
 func TestOneRetryIsAwaitedAfterEachChange(t *testing.T) {
 	r := Retries{}
 	for i, step := range []func(){
-		func() { r.Failed("a", start) }, func() { r.Failed("a", start.Add(time.Minute)) }, r.Changed, func() { r.Succeeded("a") },
+		func() { r.Failed("a", start) },
+		func() { r.Failed("a", start.Add(time.Minute)) },
+		r.Changed,
+		func() { r.Succeeded("a") },
 	} {
-		if step(); r.Deadline().After(start.Add(1000*time.Second)) != (i%2 == 0) {
-			t.Errorf("step %d: %v", i, r.Deadline())
+		step()
+		if got, want := r.Deadline().After(start.Add(1000*time.Second)), i%2 == 0; got != want {
+			t.Errorf("step %d: the deadline %v is over 1000 s after the start: got %v, want %v",
+				i, r.Deadline(), got, want)
 		}
 	}
 }

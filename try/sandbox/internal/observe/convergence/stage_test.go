@@ -16,7 +16,7 @@ func TestTheDelayExcludesWaitsAndTheOvershootBeforeAChange(t *testing.T) {
 	s.Waited(at(100), time.Hour) // after the last change
 	for released, want := range map[int64]time.Duration{-1: 85 * time.Second, 30: 65 * time.Second, 200: 0} {
 		if got := s.Delay(at(released), at(100)); got != want {
-			t.Errorf("with events released at %d: %v, not %v", released, got, want)
+			t.Errorf("Delay with events released at %d: got %v, want %v", released, got, want)
 		}
 	}
 }
@@ -36,8 +36,9 @@ func TestALoggedErrorAwaitsARetryUntilARelevantWriteSucceeds(t *testing.T) {
 		{func() { a.Wrote(now, "b", Outcome{}) }, false},
 	} {
 		c.act()
-		if a.Retries.Deadline().IsZero() == c.isAwaited {
-			t.Errorf("after action %d: %v", i, a.Retries)
+		if got := !a.Retries.Deadline().IsZero(); got != c.isAwaited {
+			t.Errorf("a retry is awaited after action %d: got %v, want %v; the retries are %v",
+				i, got, c.isAwaited, a.Retries)
 		}
 	}
 }

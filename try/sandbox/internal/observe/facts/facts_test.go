@@ -33,40 +33,94 @@ func expect(t *testing.T, f *protocol.Facts, want ...string) {
 		}
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		t.Errorf("fields: got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
 func TestTheBuiltInSchemaGivesKeysAndOrder(t *testing.T) {
-	expect(t, OfObject(parse(t, `{apiVersion: v1, kind: Pod, metadata: {uid: u, resourceVersion: "7", finalizers: [b, a]}, spec: {
-  containers: [{name: main, args: [z, a], ports: [{containerPort: 80, protocol: TCP}, {containerPort: 80, protocol: UDP}]}],
-  tolerations: [{key: a}, {}], volumes: [{name: kube-api-access-x7k2p, emptyDir: {}}]}}`), nil, today),
-		"metadata.finalizers=b\na", "spec.containers[main].args=z\na", "spec.containers[main].args[#order]=z, a", "spec.containers[main].name=main",
-		"spec.containers[main].ports[80/TCP].containerPort=80", "spec.containers[main].ports[80/TCP].protocol=TCP",
-		"spec.containers[main].ports[80/UDP].containerPort=80", "spec.containers[main].ports[80/UDP].protocol=UDP",
-		"spec.tolerations[#0].key=a", "spec.tolerations[#1]={}", "spec.tolerations[#order]=#0, #1",
-		"spec.volumes[kube-api-access-*].emptyDir={}", "spec.volumes[kube-api-access-*].name=kube-api-access-*")
+	pod := parse(t, `
+apiVersion: v1
+kind: Pod
+metadata: {uid: u, resourceVersion: "7", finalizers: [b, a]}
+spec:
+  containers:
+  - name: main
+    args: [z, a]
+    ports: [{containerPort: 80, protocol: TCP}, {containerPort: 80, protocol: UDP}]
+  tolerations: [{key: a}, {}]
+  volumes: [{name: kube-api-access-x7k2p, emptyDir: {}}]`)
+	expect(t, OfObject(pod, nil, today),
+		"metadata.finalizers=b\na",
+		"spec.containers[main].args=z\na",
+		"spec.containers[main].args[#order]=z, a",
+		"spec.containers[main].name=main",
+		"spec.containers[main].ports[80/TCP].containerPort=80",
+		"spec.containers[main].ports[80/TCP].protocol=TCP",
+		"spec.containers[main].ports[80/UDP].containerPort=80",
+		"spec.containers[main].ports[80/UDP].protocol=UDP",
+		"spec.tolerations[#0].key=a",
+		"spec.tolerations[#1]={}",
+		"spec.tolerations[#order]=#0, #1",
+		"spec.volumes[kube-api-access-*].emptyDir={}",
+		"spec.volumes[kube-api-access-*].name=kube-api-access-*")
 }
 
 func TestACRDGivesKeysAndOrder(t *testing.T) {
-	crd := parse(t, `{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App}, versions: [{name: v1, schema: {openAPIV3Schema: {properties: {status: {properties: {
-  zones: {x-kubernetes-list-type: set}, nodes: {x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [host]}}}}}}}]}}`)
-	expect(t, OfObject(parse(t, `{apiVersion: a.dev/v1, kind: App, metadata: {generation: 2}, status: {observedGeneration: 2,
-  conditions: [{type: B, observedGeneration: 1}, {type: A}], nodes: [{host: q}, {host: p}], steps: [2, 1], zones: [2, 1]}}`), []*unstructured.Unstructured{crd}, today),
-		"status.conditions[B].observedGeneration=outdated", "status.conditions[B].type=B", "status.conditions[A].type=A", "status.nodes[q].host=q", "status.nodes[p].host=p",
-		"status.observedGeneration=current", "status.steps=2\n1", "status.steps[#order]=2, 1", "status.zones=2\n1")
+	crd := parse(t, `
+kind: CustomResourceDefinition
+spec:
+  group: a.dev
+  names: {kind: App}
+  versions:
+  - name: v1
+    schema:
+      openAPIV3Schema:
+        properties:
+          status:
+            properties:
+              zones: {x-kubernetes-list-type: set}
+              nodes: {x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [host]}`)
+	app := parse(t, `
+apiVersion: a.dev/v1
+kind: App
+metadata: {generation: 2}
+status:
+  observedGeneration: 2
+  conditions: [{type: B, observedGeneration: 1}, {type: A}]
+  nodes: [{host: q}, {host: p}]
+  steps: [2, 1]
+  zones: [2, 1]`)
+	expect(t, OfObject(app, []*unstructured.Unstructured{crd}, today),
+		"status.conditions[B].observedGeneration=outdated",
+		"status.conditions[B].type=B",
+		"status.conditions[A].type=A",
+		"status.nodes[q].host=q",
+		"status.nodes[p].host=p",
+		"status.observedGeneration=current",
+		"status.steps=2\n1",
+		"status.steps[#order]=2, 1",
+		"status.zones=2\n1")
 }
 
 func TestSecretsAreDecodedAndDumpsAreSplit(t *testing.T) {
-	expect(t, OfObject(parse(t, `{apiVersion: v1, kind: Secret, data: {a: cm9vdA==, b: /w==}}`), nil, today), "data.a=root", "data.b=/w==")
-	expect(t, OfExternal([]byte(`{"id": 12345678901234567890, "resourceVersion": "a"}`), today), "id=12345678901234567890", "resourceVersion=a")
+	secret := parse(t, `{apiVersion: v1, kind: Secret, data: {a: cm9vdA==, b: /w==}}`)
+	expect(t, OfObject(secret, nil, today), "data.a=root", "data.b=/w==")
+	dump := []byte(`{"id": 12345678901234567890, "resourceVersion": "a"}`)
+	expect(t, OfExternal(dump, today), "id=12345678901234567890", "resourceVersion=a")
 	expect(t, OfExternal([]byte("b\n\na\n"), today), "lines=b\na", "lines[#order]=b, a")
 }
 
 func TestNoCustomNameHasAMeaning(t *testing.T) {
-	f := OfObject(parse(t, `{apiVersion: a.dev/v1, kind: Job, spec: {a.b: 1, "c[#d]": 2, metadataCache: {}, template: {metadata: {}}}}`), nil, today)
-	if expect(t, f, `spec.a\.b=1`, "spec.c%5B%23d%5D=2", "spec.metadataCache={}"); f.Kind != "Job.a.dev" || f.IsOneOff {
-		t.Errorf("%v", f)
+	f := OfObject(parse(t, `
+apiVersion: a.dev/v1
+kind: Job
+spec: {a.b: 1, "c[#d]": 2, metadataCache: {}, template: {metadata: {}}}`), nil, today)
+	expect(t, f, `spec.a\.b=1`, "spec.c%5B%23d%5D=2", "spec.metadataCache={}")
+	if want := "Job.a.dev"; f.Kind != want {
+		t.Errorf("Kind: got %q, want %q", f.Kind, want)
+	}
+	if f.IsOneOff {
+		t.Error("IsOneOff of a custom kind named Job: got true, want false")
 	}
 }
 
@@ -75,25 +129,49 @@ func TestAJobHasNoPodsUntilItsStatusCountsOne(t *testing.T) {
 		"{}": true, "{terminating: 0, uncountedTerminatedPods: {}}": true,
 		"{active: 1}": false, "{failed: 1}": false, "{uncountedTerminatedPods: {succeeded: [a]}}": false,
 	} {
-		if f := OfObject(parse(t, "{apiVersion: batch/v1, kind: Job, status: "+status+"}"), nil, today); f.HasNoPods != want {
-			t.Errorf("%s: HasNoPods is %v", status, f.HasNoPods)
+		job := parse(t, "{apiVersion: batch/v1, kind: Job, status: "+status+"}")
+		if got := OfObject(job, nil, today).HasNoPods; got != want {
+			t.Errorf("HasNoPods with the status %s: got %v, want %v", status, got, want)
 		}
 	}
 }
 
 func TestGeneratedNames(t *testing.T) {
-	for text, want := range map[string]string{
-		`v1, kind: Pod, metadata: {name: a-x7k2p, generateName: a-}`:                                                   "a-*",
-		`v1, kind: Pod, metadata: {name: a-0, generateName: a-, labels: {statefulset.kubernetes.io/pod-name: a-0}}`:    "",
-		`batch/v1, kind: Job, metadata: {name: tick-29984461}`:                                                         "tick-*",
-		`apps/v1, kind: ReplicaSet, metadata: {name: a-5d, ownerReferences: [{kind: Deployment, name: a}]}`:            "a-* false",
-		`apps/v1, kind: ReplicaSet, metadata: {ownerReferences: [{kind: Deployment, name: a}]}, spec: {replicas: 0}`:   "a-* true",
-		`apps/v1, kind: ControllerRevision, metadata: {name: a-5d, ownerReferences: [{kind: StatefulSet, name: a}]}`:   "a-* true",
-		`apps/v1, kind: ControllerRevision, metadata: {name: a-5d, ownerReferences: [{kind: SomethingElse, name: a}]}`: " false",
+	for _, test := range []struct{ manifest, want string }{
+		{want: "a-*", manifest: `
+apiVersion: v1
+kind: Pod
+metadata: {name: a-x7k2p, generateName: a-}`},
+		{want: "", manifest: `
+apiVersion: v1
+kind: Pod
+metadata: {name: a-0, generateName: a-, labels: {statefulset.kubernetes.io/pod-name: a-0}}`},
+		{want: "tick-*", manifest: `
+apiVersion: batch/v1
+kind: Job
+metadata: {name: tick-29984461}`},
+		{want: "a-* false", manifest: `
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: a-5d, ownerReferences: [{kind: Deployment, name: a}]}`},
+		{want: "a-* true", manifest: `
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {ownerReferences: [{kind: Deployment, name: a}]}
+spec: {replicas: 0}`},
+		{want: "a-* true", manifest: `
+apiVersion: apps/v1
+kind: ControllerRevision
+metadata: {name: a-5d, ownerReferences: [{kind: StatefulSet, name: a}]}`},
+		{want: " false", manifest: `
+apiVersion: apps/v1
+kind: ControllerRevision
+metadata: {name: a-5d, ownerReferences: [{kind: SomethingElse, name: a}]}`},
 	} {
-		f := OfObject(parse(t, "{apiVersion: "+text+"}"), nil, today)
-		if got := fmt.Sprint(f.Generated, " ", f.IsHistory); f.Generated != want && got != want {
-			t.Errorf("%s: got %q, want %q", text, got, want)
+		f := OfObject(parse(t, test.manifest), nil, today)
+		got := fmt.Sprint(f.Generated, " ", f.IsHistory)
+		if f.Generated != test.want && got != test.want {
+			t.Errorf("Generated and IsHistory: got %q, want %q for%s", got, test.want, test.manifest)
 		}
 	}
 }
@@ -104,19 +182,26 @@ func TestTimes(t *testing.T) {
 		"2027-01-04 13:01:05.1 +0000 UTC m=+0.003":                   "T +0000 UTC T",
 		"Mon Jan  4 13:01:05 UTC 2027":                               "Mon Jan  4 T UTC 2027",
 		"backup_1799067665-a 1799067665123 b-20270104130105":         "backup_T-a T b-T",
-		"b1799067665 1799067665ms 1700000000 ab:12:34:5678":          "b1799067665 1799067665ms 1700000000 ab:12:34:5678",
-		"29984461-a0c6-470f-b042-202701041301":                       "29984461-a0c6-470f-b042-202701041301",
+
+		"b1799067665 1799067665ms 1700000000 ab:12:34:5678": "b1799067665 1799067665ms 1700000000 ab:12:34:5678",
+		"29984461-a0c6-470f-b042-202701041301":              "29984461-a0c6-470f-b042-202701041301",
 	} {
 		if got := today.ReplaceTimes(text, "T"); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("ReplaceTimes(%q): got %q, want %q", text, got, want)
 		}
 	}
 }
 
 func TestAllVersionsOfACRDMayShareASchema(t *testing.T) {
-	crd := parse(t, `{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App}, versions: [{name: v1}],
-  validation: {openAPIV3Schema: {properties: {zones: {x-kubernetes-list-type: set}}}}}}`)
-	expect(t, OfObject(parse(t, `{apiVersion: a.dev/v1, kind: App, zones: [2, 1]}`), []*unstructured.Unstructured{crd}, today), "zones=2\n1")
+	crd := parse(t, `
+kind: CustomResourceDefinition
+spec:
+  group: a.dev
+  names: {kind: App}
+  versions: [{name: v1}]
+  validation: {openAPIV3Schema: {properties: {zones: {x-kubernetes-list-type: set}}}}`)
+	app := parse(t, `{apiVersion: a.dev/v1, kind: App, zones: [2, 1]}`)
+	expect(t, OfObject(app, []*unstructured.Unstructured{crd}, today), "zones=2\n1")
 }
 
 func TestOnlyTheTicksOfABuiltInCronJobAreScheduled(t *testing.T) {
@@ -126,13 +211,21 @@ func TestOnlyTheTicksOfABuiltInCronJobAreScheduled(t *testing.T) {
 		suffix     int
 		ownerGroup string
 		want       bool
-	}{{minutes, "batch", true}, {20240101, "batch", false}, {minutes + 1, "batch", false}, {minutes, "example.dev", false}} {
+	}{
+		{suffix: minutes, ownerGroup: "batch", want: true},
+		{suffix: 20240101, ownerGroup: "batch", want: false},
+		{suffix: minutes + 1, ownerGroup: "batch", want: false},
+		{suffix: minutes, ownerGroup: "example.dev", want: false},
+	} {
 		job := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "batch/v1", "kind": "Job"}}
 		job.SetName(fmt.Sprint("backup-", test.suffix))
 		job.SetCreationTimestamp(metav1.NewTime(tick))
-		job.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: test.ownerGroup + "/v1", Kind: "CronJob", Name: "backup", Controller: new(true)}})
+		job.SetOwnerReferences([]metav1.OwnerReference{{
+			APIVersion: test.ownerGroup + "/v1", Kind: "CronJob", Name: "backup", Controller: new(true),
+		}})
 		if got := identify(job, Period{From: tick.Add(-time.Hour), To: tick}).IsScheduled; got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("IsScheduled of %s with an owner in the group %s: got %v, want %v",
+				job.GetName(), test.ownerGroup, got, test.want)
 		}
 	}
 }

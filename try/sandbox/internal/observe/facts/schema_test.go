@@ -18,8 +18,13 @@ func TestCannotHaveStatus(t *testing.T) {
 		"null": false,
 	} {
 		crd := &unstructured.Unstructured{}
-		if err := yaml.Unmarshal([]byte(`{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App},
-			versions: [{name: v1, schema: {openAPIV3Schema: `+text+`}}]}}`), &crd.Object); err != nil {
+		manifest := `
+kind: CustomResourceDefinition
+spec:
+  group: a.dev
+  names: {kind: App}
+  versions: [{name: v1, schema: {openAPIV3Schema: ` + text + `}}]`
+		if err := yaml.Unmarshal([]byte(manifest), &crd.Object); err != nil {
 			t.Fatal(err)
 		}
 		kind := schema.GroupVersionKind{Group: "a.dev", Version: "v1", Kind: "App"}

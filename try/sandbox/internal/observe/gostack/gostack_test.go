@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-var otherGo = flag.String("go", "", "the go command of a release to test, also with flags that rebuild its standard library")
+var otherGo = flag.String("go", "",
+	"the go command of a release to test, also with flags that rebuild its standard library")
 
 func start(t *testing.T, command ...string) (pid int) {
 	program := exec.Command(command[0], command[1:]...)
@@ -30,7 +31,8 @@ func start(t *testing.T, command ...string) (pid int) {
 // startWaiting builds and starts the program in testdata, and returns once all its requests are pending.
 func startWaiting(t *testing.T, arguments string) []Process {
 	path := filepath.Join(t.TempDir(), "program")
-	build := exec.Command(cmp.Or(*otherGo, "go"), append([]string{"build", "-C", "testdata", "-o", path}, strings.Fields(arguments)...)...)
+	words := append([]string{"build", "-C", "testdata", "-o", path}, strings.Fields(arguments)...)
+	build := exec.Command(cmp.Or(*otherGo, "go"), words...)
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
@@ -46,7 +48,7 @@ func startWaiting(t *testing.T, arguments string) []Process {
 	}
 	processes := new(Programs).Open([]int{pid})
 	if len(processes) != 1 {
-		t.Fatal("the program is not supported")
+		t.Fatalf("supported processes: got %d, want 1", len(processes))
 	}
 	p := processes[0]
 	for range 1000 { // a request may arrive before its caller is parked
@@ -63,16 +65,26 @@ func TestAStackIsExactOrAbsent(t *testing.T) {
 	if *otherGo != "" {
 		builds = append(builds, "-buildmode=pie -trimpath=false -ldflags=-s ./cmd")
 	}
-	want := []Frame{{"work.apply[...]", "work/work.go", 20}, {"work.inlined", "work/work.go", 15}, {"work.reconcile", "work/work.go", 13}}
+	want := []Frame{
+		{Function: "work.apply[...]", File: "work/work.go", Line: 20},
+		{Function: "work.inlined", File: "work/work.go", Line: 15},
+		{Function: "work.reconcile", File: "work/work.go", Line: 13},
+	}
 	for _, arguments := range builds {
 		processes := startWaiting(t, arguments)
 		// The compiler adds a function for the `go` statement.
-		if got := StackOf(Request{"POST", "/one", 0}, processes); len(got) != 4 || !slices.Equal(got[:3], want) {
-			t.Errorf("%s: got %v", arguments, got)
+		got := StackOf(Request{Method: "POST", Path: "/one"}, processes)
+		if len(got) != 4 || !slices.Equal(got[:3], want) {
+			t.Errorf("%s: stack: got %v, want %v and one more frame", arguments, got, want)
 		}
-		for _, q := range []Request{{"POST", "/both", 0}, {"POST", "/none", 0}, {"PUT", "/one", 0}, {"POST", "/one", 1}} {
+		for _, q := range []Request{
+			{Method: "POST", Path: "/both"},
+			{Method: "POST", Path: "/none"},
+			{Method: "PUT", Path: "/one"},
+			{Method: "POST", Path: "/one", ContentLength: 1},
+		} {
 			if got := StackOf(q, processes); got != nil {
-				t.Errorf("%s: got %v for %v", arguments, got, q)
+				t.Errorf("%s: stack of %+v: got %v, want none", arguments, q, got)
 			}
 		}
 	}
@@ -80,6 +92,6 @@ func TestAStackIsExactOrAbsent(t *testing.T) {
 
 func TestAnotherLanguageHasNoStacks(t *testing.T) {
 	if processes := new(Programs).Open([]int{start(t, "sleep", "60")}); processes != nil {
-		t.Error(processes)
+		t.Errorf("supported processes: got %v, want none", processes)
 	}
 }

@@ -43,7 +43,8 @@ func play(script string) *protocol.Observations {
 	}
 	respond := func(code int, message string) func() {
 		return func() {
-			e.Responded("get pods", code, fmt.Appendf(nil, `{"apiVersion": "v1", "kind": "Status", "message": %q}`, message))
+			const status = `{"apiVersion": "v1", "kind": "Status", "message": %q}`
+			e.Responded("get pods", code, fmt.Appendf(nil, status, message))
 		}
 	}
 	events := map[string]func(){
@@ -86,8 +87,9 @@ func TestErrorsAreRecordedUntilTheyAreResolved(t *testing.T) {
 		"list tick list":         `unserved_apis {` + things + ` plain_lists {count: 2 times_ns: [0, 1]}}`,
 		"watch list served-beta": ``,
 
-		"tick denied tick invalid tick quota": `refused_requests {request: "get pods" message: "cannot get resource" first_ns: 1 last_ns: 2}`,
-		"denied allowed quota":                ``,
+		"tick denied tick invalid tick quota": `refused_requests {
+			request: "get pods" message: "cannot get resource" first_ns: 1 last_ns: 2}`,
+		"denied allowed quota": ``,
 
 		"block":                `blocked_write {kind: "Pod"}`,
 		"block delete unblock": `blocked_write_at_deletion {kind: "Pod"}`,
@@ -123,8 +125,12 @@ func TestTheCauseOfALongLineIsKept(t *testing.T) {
 		"ERROR\tReconciler error\t" + `{"object": "%s", "error": "no \"db\""}`,
 		`E0101 "Reconciler error" object="%s" err="no \"db\""`,
 	} {
-		if got := parseErrorLine(fmt.Sprintf(format, context)); got.Cause != `no "db"` || len(got.Text) != lineBytesMax {
-			t.Errorf("%s: got %v", format, got)
+		got := parseErrorLine(fmt.Sprintf(format, context))
+		if want := `no "db"`; got.Cause != want {
+			t.Errorf("cause in %s: got %q, want %q", format, got.Cause, want)
+		}
+		if len(got.Text) != lineBytesMax {
+			t.Errorf("bytes kept of %s: got %d, want %d", format, len(got.Text), lineBytesMax)
 		}
 	}
 }
@@ -132,19 +138,27 @@ func TestTheCauseOfALongLineIsKept(t *testing.T) {
 func TestALongLineKeepsBothEnds(t *testing.T) {
 	got := clip("Traceback " + strings.Repeat("x", lineBytesMax) + " IndexError")
 	if !strings.HasPrefix(got, "Traceback x") || !strings.HasSuffix(got, "x IndexError") {
-		t.Errorf("got %s", got)
+		t.Errorf(`clipped line: got %q, want "Traceback x...x IndexError"`, got)
 	}
 }
 
 func TestTheFirstLogLevelDecides(t *testing.T) {
 	for line, want := range map[string]bool{
-		"ERRO[0000] no database": true, "3:04PM ERR no database": true, "CRITICAL:root:no database": true, "fail: Operator[0]": true,
-		`{"level":50}`: true, `{"levelname": "ERROR"}`: true, "ERROR cannot set level=info": true,
-		"INFO applied logLevel=error": false, `{"level":"info","severity":"error"}`: false, "I0101 no ERROR found": false,
-		"INFO no error, no panic": false,
+		"ERRO[0000] no database":      true,
+		"3:04PM ERR no database":      true,
+		"CRITICAL:root:no database":   true,
+		"fail: Operator[0]":           true,
+		`{"level":50}`:                true,
+		`{"levelname": "ERROR"}`:      true,
+		"ERROR cannot set level=info": true,
+
+		"INFO applied logLevel=error":         false,
+		`{"level":"info","severity":"error"}`: false,
+		"I0101 no ERROR found":                false,
+		"INFO no error, no panic":             false,
 	} {
 		if got := NewErrors().Logged(line); got != want {
-			t.Errorf("%s: got %t", line, got)
+			t.Errorf("%q is an error: got %t, want %t", line, got, want)
 		}
 	}
 }
@@ -157,37 +171,80 @@ func TestALineHasTheTopicOfTheAPIErrorThatItQuotes(t *testing.T) {
 		"connection refused":                                         protocol.ErrorLine_OTHER,
 	} {
 		if got := topicOf(line); got != want {
-			t.Errorf("%s: got %v", line, got)
+			t.Errorf("topic of %q: got %v, want %v", line, got, want)
 		}
 	}
 }
 
 func TestViewsOfObjects(t *testing.T) {
-	const app = `apiVersion: example.dev/v1, kind: App`
 	isGiven := func(o *unstructured.Unstructured) bool { return o.GetName() == "given" }
-	for object, want := range map[string]string{
-		`apiVersion: v1, kind: Secret`:                                          ``,
-		`apiVersion: v1, kind: Secret, metadata: {ownerReferences: [{uid: o}]}`: `objects {kind: "Secret" owner_uids: "o"}`,
-		`apiVersion: v1, kind: Secret, metadata: {name: given}`:                 `objects {kind: "Secret" name: "given" is_given: true}`,
-
-		`apiVersion: apps/v1, kind: ReplicaSet, spec: {replicas: 0, template: {spec: {serviceAccountName: gone}}}`: ``,
-
-		`apiVersion: v1, kind: Pod, metadata: {uid: p}, spec: {volumes: [{secret: {secretName: s}}]}, status: {phase: Pending}`: `objects {
-			uid: "p" kind: "Pod" obstacle {kind: POD_NOT_STARTED message: "the Secret s does not exist"}}`,
-
-		app + `, metadata: {uid: u, namespace: shop, name: a, generation: 2}`: `objects {
-			uid: "u" kind: "App" namespace: "shop" name: "a" generation: 2 is_custom: true}`,
-		app + `, metadata: {deletionTimestamp: "2026-01-01T00:00:00Z", finalizers: [f]}`: `objects {
-			kind: "App" is_custom: true is_terminating: true finalizers: "f"}`,
-		app + `, metadata: {name: given}, spec: {size: 1}, status: {phase: Up, conditions: [{type: Ready, status: true, reason: R, message: M, observedGeneration: 1}, {}, 1]}`: `objects {
-			kind: "App" name: "given" is_custom: true is_given: true spec: '{"size":1}' status: '{"phase":"Up"}'
-			conditions {type: "Ready" status: "true" reason: "R" message: "M" observed_generation: 1}}`,
+	for _, test := range []struct{ manifest, want string }{
+		{
+			manifest: `{apiVersion: v1, kind: Secret}`,
+			want:     ``,
+		},
+		{
+			manifest: `{apiVersion: v1, kind: Secret, metadata: {ownerReferences: [{uid: o}]}}`,
+			want:     `objects {kind: "Secret" owner_uids: "o"}`,
+		},
+		{
+			manifest: `{apiVersion: v1, kind: Secret, metadata: {name: given}}`,
+			want:     `objects {kind: "Secret" name: "given" is_given: true}`,
+		},
+		{
+			manifest: `
+apiVersion: apps/v1
+kind: ReplicaSet
+spec: {replicas: 0, template: {spec: {serviceAccountName: gone}}}`,
+			want: ``,
+		},
+		{
+			manifest: `
+apiVersion: v1
+kind: Pod
+metadata: {uid: p}
+spec: {volumes: [{secret: {secretName: s}}]}
+status: {phase: Pending}`,
+			want: `objects {
+				uid: "p" kind: "Pod"
+				obstacle {kind: POD_NOT_STARTED message: "the Secret s does not exist"}}`,
+		},
+		{
+			manifest: `
+apiVersion: example.dev/v1
+kind: App
+metadata: {uid: u, namespace: shop, name: a, generation: 2}`,
+			want: `objects {
+				uid: "u" kind: "App" namespace: "shop" name: "a" generation: 2 is_custom: true}`,
+		},
+		{
+			manifest: `
+apiVersion: example.dev/v1
+kind: App
+metadata: {deletionTimestamp: "2026-01-01T00:00:00Z", finalizers: [f]}`,
+			want: `objects {kind: "App" is_custom: true is_terminating: true finalizers: "f"}`,
+		},
+		{
+			manifest: `
+apiVersion: example.dev/v1
+kind: App
+metadata: {name: given}
+spec: {size: 1}
+status:
+  phase: Up
+  conditions: [{type: Ready, status: true, reason: R, message: M, observedGeneration: 1}, {}, 1]`,
+			want: `objects {
+				kind: "App" name: "given" is_custom: true is_given: true
+				spec: '{"size":1}' status: '{"phase":"Up"}'
+				conditions {type: "Ready" status: "true" reason: "R" message: "M" observed_generation: 1}}`,
+		},
 	} {
 		o := &unstructured.Unstructured{}
-		if err := yaml.Unmarshal([]byte("{"+object+"}"), o); err != nil {
-			t.Fatalf("%s: %v", object, err)
+		if err := yaml.Unmarshal([]byte(test.manifest), o); err != nil {
+			t.Fatalf("%s: %v", test.manifest, err)
 		}
-		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o}, nil, isGiven)}, want)
+		views := ViewsOf([]*unstructured.Unstructured{o}, nil, isGiven)
+		expectMessage(t, test.manifest, &protocol.ClusterView{Objects: views}, test.want)
 	}
 }
 

@@ -38,8 +38,11 @@ func TestEachAlarmingLinePassesTheFilter(t *testing.T) {
 	for _, pattern := range []*regexp.Regexp{panicLine, errorLevel, failedWatchMessage} {
 		parsed, _ := syntax.Parse(pattern.String(), syntax.Perl)
 		for _, line := range examplesOf(parsed.Simplify()) {
-			if !pattern.MatchString(line) || !mayBeAlarming(line) {
-				t.Errorf("%q matches: %t", line, pattern.MatchString(line))
+			if !pattern.MatchString(line) {
+				t.Errorf("%v matches its example %q: got false, want true", pattern, line)
+			}
+			if !mayBeAlarming(line) {
+				t.Errorf("mayBeAlarming(%q): got false, want true", line)
 			}
 		}
 	}

@@ -14,6 +14,6 @@ func TestABuiltInKindWithTheNameOfASampleIsInTheView(t *testing.T) {
 	}
 	views := ViewsOf(objects, nil, isCustom)
 	if len(views) != 2 || views[1].Kind != "Role" {
-		t.Errorf("got %v, want both Roles", views)
+		t.Errorf("views: got %v, want both Roles", views)
 	}
 }

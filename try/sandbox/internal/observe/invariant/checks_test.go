@@ -24,9 +24,13 @@ func TestEachObjectAndEachConjunctHasItsOwnViolation(t *testing.T) {
 	for _, one := range violations(all, state) {
 		got = append(got, one.Object+" "+one.Values)
 	}
-	want := []string{"Pod/b part 1 of 3 does not hold", "Pod/c part 1 of 3 does not hold", "Pod/c part 3 of 3 does not hold"}
+	want := []string{
+		"Pod/b part 1 of 3 does not hold",
+		"Pod/c part 1 of 3 does not hold",
+		"Pod/c part 3 of 3 does not hold",
+	}
 	if !slices.Equal(got, want) {
-		t.Error(got)
+		t.Errorf("violations:\n got %q\nwant %q", got, want)
 	}
 }
 
@@ -41,11 +45,19 @@ func TestEachKindOfCheckAppliesAtItsOwnPoints(t *testing.T) {
 	w, point := &protocol.WriteRecord{}, &protocol.Converged{}
 	c.CheckWrite(w, state)
 	c.CheckConverged(point, state)
-	if len(w.Violations) != 1 || !w.OutOfFocus || len(point.Violations) != 2 {
-		t.Error(w, point)
+	if len(w.Violations) != 1 {
+		t.Errorf("violations at the write: got %v, want 1", w.Violations)
 	}
-	if len(c.StepExpectations[0]) != 1 || len(c.StepExpectations[1]) != 2 {
-		t.Error(c.StepExpectations)
+	if !w.OutOfFocus {
+		t.Error("OutOfFocus of the write: got false, want true")
+	}
+	if len(point.Violations) != 2 {
+		t.Errorf("violations at convergence: got %v, want 2", point.Violations)
+	}
+	for step, want := range []int{1, 2} {
+		if got := len(c.StepExpectations[step]); got != want {
+			t.Errorf("expectations of step %d: got %d, want %d", step, got, want)
+		}
 	}
 	_, err = NewChecks(&protocol.Campaign{Focus: []string{"Unserved: true"}}, fake.Kinds{})
 	fake.CheckInputError(t, err, `invalid focus "Unserved: true"`)

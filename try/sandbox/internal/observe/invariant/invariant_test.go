@@ -16,24 +16,35 @@ func TestExpressionsSeeTheWriteAndTheExternalState(t *testing.T) {
 	edited, created := objectOf("Edited", "b"), objectOf("Created", "a")
 	state := State{
 		Objects: []*unstructured.Unstructured{edited, created, objectOf("Same", "a")}, External: "rows",
-		Changes: []Change{{objectOf("Edited", "a"), edited}, {nil, created}, {objectOf("Removed", "a"), nil}},
+		Changes: []Change{
+			{Before: objectOf("Edited", "a"), After: edited},
+			{After: created},
+			{Before: objectOf("Removed", "a")},
+		},
 	}
-	for text, want := range map[string][3]bool{ // Check, Require and Selects
-		`Edited: oldObject.phase == "a" && object.phase == "b"`: {true, true, true},
-		`Edited: oldObject == object`:                           {false, false, false},
-		`Edited: object.misspelt`:                               {false, false, true},
-		`Created: oldObject == null`:                            {true, true, true},
-		`Same: oldObject == object`:                             {true, true, false},
-		`Removed: object.phase == "a"`:                          {true, false, true},
-		`external == "rows"`:                                    {true, true, true},
-		`external == ""`:                                        {false, false, false},
+	type results struct{ check, require, selects bool }
+	always := results{check: true, require: true, selects: true}
+	for text, want := range map[string]results{
+		`Edited: oldObject.phase == "a" && object.phase == "b"`: always,
+		`Edited: oldObject == object`:                           {},
+		`Edited: object.misspelt`:                               {selects: true},
+		`Created: oldObject == null`:                            always,
+		`Same: oldObject == object`:                             {check: true, require: true},
+		`Removed: object.phase == "a"`:                          {check: true, selects: true},
+		`external == "rows"`:                                    always,
+		`external == ""`:                                        {},
 	} {
 		all, err := Compile("--flag", []string{text})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := [3]bool{all[0].Check(state).Holds, all[0].Require(state).Holds, all[0].Selects(state)}; got != want {
-			t.Errorf("%s: got %v, want %v", text, got, want)
+		got := results{
+			check:   all[0].Check(state).Holds,
+			require: all[0].Require(state).Holds,
+			selects: all[0].Selects(state),
+		}
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v", text, got, want)
 		}
 	}
 }
@@ -45,14 +56,14 @@ func TestTemplatesReplaceOnlyWholeStrings(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := template.Expand(State{Objects: []*unstructured.Unstructured{objectOf("A", `x"y`)}})
-	if err != nil || string(got) != `{"a":["x\"y"],`+literals {
-		t.Errorf("got %s, %v", got, err)
+	if want := `{"a":["x\"y"],` + literals; err != nil || string(got) != want {
+		t.Errorf("Expand: got %s and error %v, want %s", got, err, want)
 	}
 	if _, err := template.Expand(State{}); err == nil {
-		t.Error("a missing object must be an error")
+		t.Error("Expand with a missing object: got nil, want an error")
 	}
 	if _, err := NewTemplate([]byte(`{"a":"${cel: 1}"}`)); err == nil {
-		t.Error("a number must be an error")
+		t.Error("NewTemplate with a number: got nil, want an error")
 	}
 }
 

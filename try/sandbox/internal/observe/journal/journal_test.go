@@ -29,7 +29,12 @@ type fixture struct {
 func newFixture() *fixture {
 	f := &fixture{store: fake.NewStore(), clock: &fake.Clock{}}
 	tracker := convergence.NewTracker(time.Hour, f.clock.Now())
-	f.Journal = New(Config{Locks: locks{election.NewLocks("host", nil)}, Tracker: tracker, Horizon: time.Hour, Now: f.clock.Now()})
+	f.Journal = New(Config{
+		Locks:   locks{election.NewLocks("host", nil)},
+		Tracker: tracker,
+		Horizon: time.Hour,
+		Now:     f.clock.Now(),
+	})
 	return f
 }
 
@@ -56,38 +61,55 @@ func configMap(value any) *unstructured.Unstructured {
 	return fake.Object(`{kind: ConfigMap, metadata: {name: a}, data: {key: "%v"}}`, value)
 }
 
+func expect[T comparable](t *testing.T, subject string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", subject, got, want)
+	}
+}
+
 func TestAWriteGetsItsGeneratedNameAndOnlyItsOwnChanges(t *testing.T) {
 	f := newFixture()
-	w := f.observe(&protocol.WriteRecord{Verb: "create", Kind: "Pod"}, fake.Object(`{kind: Pod, metadata: {name: p-x7b2c, generateName: p-}}`))
-	if !w.Changed || w.Name != "p-x7b2c" || OperationOf(w) != "create Pod p-" || !f.Commit(w, f.clock.Now()) {
-		t.Error(w)
-	}
+	w := f.observe(&protocol.WriteRecord{Verb: "create", Kind: "Pod"},
+		fake.Object(`{kind: Pod, metadata: {name: p-x7b2c, generateName: p-}}`))
+	expect(t, "Changed of a creation", w.Changed, true)
+	expect(t, "Name of a creation", w.Name, "p-x7b2c")
+	expect(t, "OperationOf a creation", OperationOf(w), "create Pod p-")
+	expect(t, "a creation is relevant", f.Commit(w, f.clock.Now()), true)
+
 	f.store.Put(configMap(1))
-	if f.Matches(f.store.ByKey()) {
-		t.Error("a new object goes unnoticed")
-	}
+	expect(t, "Matches with a new object", f.Matches(f.store.ByKey()), false)
 	f.Skip(f.store.ByKey())
-	if w := f.observe(update(), nil); w.Changed || len(f.Versions()) > 0 || f.Commit(w, f.clock.Now()) {
-		t.Errorf("a no-op: %v", w)
-	}
+	w = f.observe(update(), nil)
+	expect(t, "Changed of a no-op", w.Changed, false)
+	expect(t, "versions of a no-op", len(f.Versions()), 0)
+	expect(t, "a no-op is relevant", f.Commit(w, f.clock.Now()), false)
+
 	f.store.Delete("ConfigMap/a")
-	if w := f.observe(update(), nil); !w.Changed || len(f.Versions()) != 1 || f.Versions()[0].After != nil {
-		t.Errorf("a removal: %v", w)
+	w = f.observe(update(), nil)
+	expect(t, "Changed of a removal", w.Changed, true)
+	if got := f.Versions(); len(got) != 1 || got[0].After != nil {
+		t.Errorf("versions of a removal: got %+v, want one whose After is nil", got)
 	}
 }
 
 func TestAnExternalChangeBelongsToTheNextWrite(t *testing.T) {
 	f := newFixture()
 	f.AddChange(convergence.Change{Path: "dump", Value: "rows"})
-	if w := f.observe(update(), nil); !w.Changed || !f.Commit(w, f.clock.Now()) || f.HasChanges() {
-		t.Error(w)
-	}
+	w := f.observe(update(), nil)
+	expect(t, "Changed of the next write", w.Changed, true)
+	expect(t, "the next write is relevant", f.Commit(w, f.clock.Now()), true)
+	expect(t, "HasChanges after the write", f.HasChanges(), false)
 }
 
 func TestOnlyTransfersAndInjectedFailuresOfALockAreRecorded(t *testing.T) {
 	f := newFixture()
 	lease := func(holder string, renewal int) *unstructured.Unstructured {
-		return fake.Object(`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader}, spec: {holderIdentity: %s, renewTime: "%d"}}`, holder, renewal)
+		return fake.Object(`
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: leader}
+spec: {holderIdentity: %s, renewTime: "%d"}`, holder, renewal)
 	}
 	for _, c := range []struct {
 		name      string
@@ -96,21 +118,24 @@ func TestOnlyTransfersAndInjectedFailuresOfALockAreRecorded(t *testing.T) {
 		isFaulted bool
 		isRenewal bool
 	}{
-		{"acquisition", lease("a", 1), http.StatusOK, false, false},
-		{"renewal", lease("a", 2), http.StatusOK, false, true},
-		{"lost race", nil, http.StatusConflict, false, true},
-		{"denial", nil, http.StatusForbidden, false, false},
-		{"fault", nil, 0, true, false},
-		{"takeover", lease("b", 3), http.StatusOK, false, false},
+		{name: "acquisition", stored: lease("a", 1), code: http.StatusOK},
+		{name: "renewal", stored: lease("a", 2), code: http.StatusOK, isRenewal: true},
+		{name: "lost race", code: http.StatusConflict, isRenewal: true},
+		{name: "denial", code: http.StatusForbidden},
+		{name: "fault", isFaulted: true},
+		{name: "takeover", stored: lease("b", 3), code: http.StatusOK},
 	} {
-		w := f.observe(&protocol.WriteRecord{Group: "coordination.k8s.io", Kind: "Lease", Name: "leader", Code: c.code, Faulted: c.isFaulted}, c.stored)
-		if f.IsRenewal() != c.isRenewal || w.Election == c.isRenewal || f.HasChanges() {
-			t.Errorf("%s: %v", c.name, w)
-		}
+		w := f.observe(&protocol.WriteRecord{
+			Group: "coordination.k8s.io", Kind: "Lease", Name: "leader",
+			Code: c.code, Faulted: c.isFaulted,
+		}, c.stored)
+		expect(t, c.name+": IsRenewal", f.IsRenewal(), c.isRenewal)
+		expect(t, c.name+": Election", w.Election, !c.isRenewal)
+		expect(t, c.name+": HasChanges", f.HasChanges(), false)
 	}
 	f.observe(update(), configMap(1))
-	if keys := f.LockKeys(); !slices.Equal(keys, []string{"Lease/leader"}) {
-		t.Error(keys)
+	if got, want := f.LockKeys(), []string{"Lease/leader"}; !slices.Equal(got, want) {
+		t.Errorf("LockKeys: got %q, want %q", got, want)
 	}
 }
 
@@ -120,9 +145,9 @@ func TestWritesArePeriodicOnlyIfTheyStillRecurAtTheFlush(t *testing.T) {
 		silence  time.Duration
 		periodic int
 	}{
-		"recurring": {protocol.WriteRecord_CONTROLLER, 0, 7},
-		"stopped":   {protocol.WriteRecord_CONTROLLER, time.Hour, 0},
-		"user":      {protocol.WriteRecord_USER, 0, 0},
+		"recurring": {by: protocol.WriteRecord_CONTROLLER, periodic: 7},
+		"stopped":   {by: protocol.WriteRecord_CONTROLLER, silence: time.Hour, periodic: 0},
+		"user":      {by: protocol.WriteRecord_USER, periodic: 0},
 	} {
 		f := newFixture()
 		for i := range 10 { // a creation, two changes that are tested, and their repetitions
@@ -133,8 +158,10 @@ func TestWritesArePeriodicOnlyIfTheyStillRecurAtTheFlush(t *testing.T) {
 		}
 		writes := f.Flush(f.clock.Now().Add(c.silence))
 		periodic := slices.DeleteFunc(writes, func(w *protocol.WriteRecord) bool { return !w.Periodic })
-		if len(periodic) != c.periodic || f.Flushed() != 10 || f.Flush(f.clock.Now()) != nil {
-			t.Errorf("%s: %d of %d are periodic", name, len(periodic), f.Flushed())
+		expect(t, name+": periodic writes", len(periodic), c.periodic)
+		expect(t, name+": Flushed", f.Flushed(), 10)
+		if got := f.Flush(f.clock.Now()); got != nil {
+			t.Errorf("%s: second Flush: got %v, want nil", name, got)
 		}
 	}
 }
@@ -143,8 +170,11 @@ func TestTheShapeIgnoresNumbersButNotOtherValues(t *testing.T) {
 	shape := func(value string) string {
 		return shapeOf(update(), []convergence.Change{{Path: "data.key", Value: value}})
 	}
-	if shape("member-1") != shape("member-2") || shape("ready") == shape("failed") {
-		t.Error("the shapes are wrong")
+	if a, b := shape("member-1"), shape("member-2"); a != b {
+		t.Errorf("shapes of member-1 and member-2: got %q and %q, want them equal", a, b)
+	}
+	if a, b := shape("ready"), shape("failed"); a == b {
+		t.Errorf("shapes of ready and failed: got %q twice, want them to differ", a)
 	}
 }
 
@@ -166,17 +196,17 @@ func TestAHotLoopNeedsRepeatsDuringWhichNothingElseHappens(t *testing.T) {
 		}
 		return 0
 	}
-	got := []int{writesUntilHot("update", 0, 0), writesUntilHot("update", 11, 0), writesUntilHot("update", 0, 100), writesUntilHot("exec", 0, 0)}
-	if !slices.Equal(got, []int{300, 310, 400, 0}) {
-		t.Error(got)
-	}
+	expect(t, "updates until a hot loop", writesUntilHot("update", 0, 0), 300)
+	expect(t, "updates if the cluster acts 11 times", writesUntilHot("update", 11, 0), 310)
+	expect(t, "updates if the controller idles after 100", writesUntilHot("update", 0, 100), 400)
+	expect(t, "execs until a hot loop", writesUntilHot("exec", 0, 0), 0)
 }
 
 func TestAHotLoopHasTheFieldsThatKeepChanging(t *testing.T) {
 	f := newFixture()
 	for n := range repeatsAtTimeout {
-		if f.HotLoop() != nil {
-			t.Fatalf("a hot loop after %d writes", n)
+		if got := f.HotLoop(); got != nil {
+			t.Fatalf("HotLoop after %d writes: got %v, want nil", n, got)
 		}
 		f.AddChange(convergence.Change{Path: "status.seen"})
 		if n == 0 {
@@ -184,23 +214,23 @@ func TestAHotLoopHasTheFieldsThatKeepChanging(t *testing.T) {
 		}
 		f.Commit(update(), f.clock.Now())
 	}
-	if hot := f.HotLoop(); hot.GetCount() != repeatsAtTimeout || !slices.Equal(hot.GetPaths(), []string{"status.seen"}) {
-		t.Error(hot)
+	hot := f.HotLoop()
+	expect(t, "writes in the hot loop", hot.GetCount(), repeatsAtTimeout)
+	if got, want := hot.GetPaths(), []string{"status.seen"}; !slices.Equal(got, want) {
+		t.Errorf("paths of the hot loop: got %q, want %q", got, want)
 	}
-	if f.Jumped(time.Minute); f.HotLoop() != nil {
-		t.Error("a loop continues across a jump")
+	f.Jumped(time.Minute)
+	if got := f.HotLoop(); got != nil {
+		t.Errorf("HotLoop after a jump: got %v, want nil", got)
 	}
 }
 
 func TestTheSummaryNamesTheLastThreeWrites(t *testing.T) {
 	f := newFixture()
-	if got := f.Summary(); got != "made no writes" {
-		t.Error(got)
-	}
+	expect(t, "Summary without writes", f.Summary(), "made no writes")
 	for _, name := range []string{"a", "b", "c", "d"} {
 		f.CountOwn(&protocol.WriteRecord{Verb: "create", Kind: "Job", Name: name}, nil)
 	}
-	if got := f.Summary(); got != "made 4 writes, most recently create Job b, create Job c, create Job d" {
-		t.Error(got)
-	}
+	expect(t, "Summary", f.Summary(),
+		"made 4 writes, most recently create Job b, create Job c, create Job d")
 }
