@@ -19,15 +19,32 @@ import (
 )
 
 const application = `
-{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80, targetPort: 3000}]}}
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports: [{port: 80, targetPort: 3000}]
 ---
-{apiVersion: v1, kind: Service, metadata: {name: peers}, spec: {selector: {app: web}, clusterIP: None}}
+apiVersion: v1
+kind: Service
+metadata: {name: peers}
+spec:
+  selector: {app: web}
+  clusterIP: None
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: worker, labels: {app: web}}, spec: {hostname: worker, subdomain: peers, containers: [{name: only, image: any}]}}
+apiVersion: v1
+kind: Pod
+metadata: {name: worker, labels: {app: web}}
+spec:
+  hostname: worker
+  subdomain: peers
+  containers: [{name: only, image: any}]
 `
 
 // create is a script that creates the ConfigMap $1 with the credentials in $KUBECONFIG.
-const create = `curl -skf -o /dev/null -H "Authorization: Bearer $(sed -n 's/.*token: "\([^"]*\)".*/\1/p' $KUBECONFIG)" ` +
+const create = `curl -skf -o /dev/null ` +
+	`-H "Authorization: Bearer $(sed -n 's/.*token: "\([^"]*\)".*/\1/p' $KUBECONFIG)" ` +
 	`-H 'Content-Type: application/json' -d "{\"metadata\":{\"name\":\"$1\"}}" ` +
 	`$(grep -o 'https://[^"]*' $KUBECONFIG)/api/v1/namespaces/default/configmaps`
 
@@ -39,9 +56,7 @@ func appStub() string {
 // calling creates a Pod and calls it as soon as it runs. It then calls each argument.
 func calling(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	pods := client.CoreV1().Pods("default")
-	pod, err := pods.Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}},
-	}, metav1.CreateOptions{})
+	pod, err := pods.Create(ctx, newPod("new"), metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
@@ -65,14 +80,18 @@ func calling(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 
 func TestApplicationStub(t *testing.T) {
 	c := reused(t)
-	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
-		Apply:    []string{write(t, "app.yaml", application)},
-		AppStub:  new(appStub()),
-		ExecStub: new(`curl -s -X POST web/by-exec >> $STUB_DIR/seen`),
-	}})
+	c.open(t, &protocol.OpenRequest{
+		Environment: map[string]string{"CREATE": create},
+		Campaign: &protocol.Campaign{
+			Apply:    []string{write(t, "app.yaml", application)},
+			AppStub:  new(appStub()),
+			ExecStub: new(`curl -s -X POST web/by-exec >> $STUB_DIR/seen`),
+		},
+	})
 	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
 		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
-		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" 127.0.0.1:16443/api/v1/namespaces/default/$1; }; `
+		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" ` +
+			`127.0.0.1:16443/api/v1/namespaces/default/$1; }; `
 		return c.run(t, id, fault, "bash", "-c", hello+post+api+text+"; sleep infinity")
 	}
 	external := func(s *transcript) string {
@@ -82,70 +101,88 @@ func TestApplicationStub(t *testing.T) {
 	const service, pod = "Service default/web []", "Pod default/worker []"
 
 	t.Run("names and addresses lead to it", func(t *testing.T) {
-		s := c.run(t, c.start, nil, "calling", "web", "web.default", "web.default.svc", "web.default.svc.cluster.local",
+		s := c.run(t, c.start, nil, "calling",
+			"web", "web.default", "web.default.svc", "web.default.svc.cluster.local",
 			"peers:3000", "worker.peers.default.svc:3000", "web:81", "web.other", "192.0.2.1")
-		expect(t, s.ended.GetOutput(), []string{
-			"Pod default/new []", service, service, service, service, pod, pod, "connection refused", "no such host", "network is unreachable",
+		expect(t, "output", s.ended.GetOutput(), []string{
+			"Pod default/new []", service, service, service, service, pod, pod,
+			"connection refused", "no such host", "network is unreachable",
 		})
 	})
 	t.Run("they disappear with their objects", func(t *testing.T) {
-		s := script(t, c.start, nil, `ip=$(getent hosts web | cut -d' ' -f1); curl -s $ip; api services/web -X DELETE; curl -s web; echo $?; curl -s $ip; echo $?`)
-		expect(t, s.ended.GetOutput(), []string{service, "6", "7"})
+		s := script(t, c.start, nil, `ip=$(getent hosts web | cut -d' ' -f1); curl -s $ip; `+
+			`api services/web -X DELETE; curl -s web; echo $?; curl -s $ip; echo $?`)
+		expect(t, "output", s.ended.GetOutput(), []string{service, "6", "7"})
 	})
 	t.Run("a mutating call is a write with a snapshot", func(t *testing.T) {
 		s := script(t, c.start, nil, "post a; post denied; post b")
-		expect(t, writes(s), []string{"POST Service 200", "POST Service 403", "POST Service 200"})
-		if w := s.writes[0]; w.Subresource != "/a" || !w.Changed || s.writes[1].Changed || external(s) != `{"app/a":"","app/b":""}` {
-			t.Errorf("%v, with the state %s", s.writes, external(s))
-		}
-		expect(t, script(t, s.writes[0].Snapshot, nil, "curl -s web").ended.GetOutput(), []string{"Service default/web ['a']"})
+		expect(t, "writes", writes(s),
+			[]string{"POST Service 200", "POST Service 403", "POST Service 200"})
+		expectEqual(t, "path of the first call", s.writes[0].Subresource, "/a")
+		expectEqual(t, "Changed of the accepted call", s.writes[0].Changed, true)
+		expectEqual(t, "Changed of the denied call", s.writes[1].Changed, false)
+		expectEqual(t, "external state", external(s), `{"app/a":"","app/b":""}`)
+		expect(t, "output", script(t, s.writes[0].Snapshot, nil, "curl -s web").ended.GetOutput(),
+			[]string{"Service default/web ['a']"})
 	})
 	t.Run("requests and responses are lost", func(t *testing.T) {
-		target := &protocol.WriteTarget{Verb: "POST", Group: "application", Kind: "Service", Namespace: "default", Name: "web", Subresource: "/a"}
+		target := &protocol.WriteTarget{
+			Verb: "POST", Group: "application", Kind: "Service",
+			Namespace: "default", Name: "web", Subresource: "/a",
+		}
+		before := &protocol.Trigger{Moment: protocol.Trigger_BEFORE_WRITE, Write: target}
+		after := &protocol.Trigger{Moment: protocol.Trigger_AFTER_WRITE, Write: target}
 		for fault, want := range map[*protocol.Fault]string{
-			{Action: "lost-request", Trigger: &protocol.Trigger{Moment: protocol.Trigger_BEFORE_WRITE, Write: target}}: service,
-			{Action: "lost-response", Trigger: &protocol.Trigger{Moment: protocol.Trigger_AFTER_WRITE, Write: target}}: "Service default/web ['a']",
+			{Action: "lost-request", Trigger: before}: service,
+			{Action: "lost-response", Trigger: after}: "Service default/web ['a']",
 		} {
-			expect(t, script(t, c.start, fault, "post a; curl -s web").ended.GetOutput(), []string{"504", want})
+			s := script(t, c.start, fault, "post a; curl -s web")
+			expect(t, "output after a "+fault.Action, s.ended.GetOutput(), []string{"504", want})
 		}
 	})
 	t.Run("the clock does not jump during a call", func(t *testing.T) {
 		s := script(t, c.start, nil, "curl -s web/slow; post slow")
-		expect(t, s.ended.GetOutput(), []string{service, "200"})
+		expect(t, "output", s.ended.GetOutput(), []string{service, "200"})
 		if ms := s.writes[0].Ms; ms < 200 || ms > 300 {
-			t.Errorf("two calls of 100 ms took %d ms", ms)
+			t.Errorf("time after two calls of 100 ms: got %d ms, want 200 to 300", ms)
 		}
 	})
 	t.Run("the built-in controllers wait for a mutating call", func(t *testing.T) {
-		s := script(t, c.start, nil, `api pods -d '{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}'; post slow`)
-		if w := s.writes[1]; w.Verb != "POST" || w.Ms < 100 {
-			t.Errorf("%v", s.writes)
-		}
+		const late = `{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}`
+		s := script(t, c.start, nil, "api pods -d '"+late+"'; post slow")
+		expectEqual(t, "verb of the second write", s.writes[1].Verb, "POST")
+		expectAtLeast(t, "time of the second write in ms", s.writes[1].Ms, 100)
 	})
 	t.Run("each change through another protocol is recorded at once", func(t *testing.T) {
-		s := script(t, c.start, nil, "exec 4<>/dev/tcp/peers/6379; read <&4; for i in {1..20}; do echo $i >&4; read <&4; done")
-		if len(s.writes) != 20 || s.writes[19].By != protocol.WriteRecord_EXTERNAL || s.writes[19].Ms > 100 {
-			t.Errorf("%v", s.writes)
+		s := script(t, c.start, nil,
+			"exec 4<>/dev/tcp/peers/6379; read <&4; for i in {1..20}; do echo $i >&4; read <&4; done")
+		if len(s.writes) != 20 {
+			t.Fatalf("writes: got %d, want 20: %v", len(s.writes), s.writes)
 		}
+		expectEqual(t, "last writer", s.writes[19].By, protocol.WriteRecord_EXTERNAL)
+		expectAtMost(t, "time of the last write in ms", s.writes[19].Ms, 100)
 	})
 	t.Run("other stubs may call it, and their files are state", func(t *testing.T) {
 		s := c.run(t, c.start, nil, "command")
-		expect(t, writes(s), []string{"exec Pod 200", "exec Pod 200"})
+		expect(t, "writes", writes(s), []string{"exec Pod 200", "exec Pod 200"})
 		const seen = `"Service default/web ['by-exec']"`
-		expect(t, []string{external(s)}, []string{`{"app/by-exec":"","exec/seen":[` + seen + "," + seen + "]}"})
+		expectEqual(t, "external state", external(s), `{"app/by-exec":"","exec/seen":[`+seen+","+seen+"]}")
 	})
 	t.Run("it writes objects in its own name", func(t *testing.T) {
 		s := script(t, c.start, nil, "post object")
-		expect(t, writes(s), []string{"POST Service 200"})
-		if objects := c.load(t, s.ended.Snapshot).Objects; objects["/registry/configmaps/default/by-app"] == "" {
-			t.Error(objects)
+		expect(t, "writes", writes(s), []string{"POST Service 200"})
+		const key = "/registry/configmaps/default/by-app"
+		if objects := c.load(t, s.ended.Snapshot).Objects; objects[key] == "" {
+			t.Errorf("stored objects: got %v, want %s among them", objects, key)
 		}
 	})
 	t.Run("its failure is an input error", func(t *testing.T) {
-		expectInputError(t, script(t, c.start, nil, "post broken"), "did not respond to POST Service default/web /broken", "no such folder")
+		expectInputError(t, script(t, c.start, nil, "post broken"),
+			"did not respond to POST Service default/web /broken", "no such folder")
 	})
 	t.Run("a port that the controller occupies is an input error", func(t *testing.T) {
-		s := script(t, c.start, nil, `/usr/bin/python3 -m http.server 8080 & sleep 1; api services -d '{"metadata":{"name":"new"},"spec":{"ports":[{"port":8080,"targetPort":3000}]}}'`)
+		s := script(t, c.start, nil, `/usr/bin/python3 -m http.server 8080 & sleep 1; `+
+			`api services -d '{"metadata":{"name":"new"},"spec":{"ports":[{"port":8080,"targetPort":3000}]}}'`)
 		expectInputError(t, s, "cannot serve port 8080 of Service default/new")
 	})
 }
@@ -154,7 +191,7 @@ func expectInputError(t *testing.T, s *transcript, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		if s.failed.GetSource() != protocol.Failure_INPUT || !strings.Contains(s.failed.GetMessage(), text) {
-			t.Errorf("got %v, want %q", s.failed, text)
+			t.Errorf("failure: got %v, want an input error that contains %q", s.failed, text)
 		}
 	}
 }
@@ -171,11 +208,14 @@ func TestApplicationAndDependency(t *testing.T) {
 		DependencyRestore: new("cat > $STUB_DIR/state"),
 	}})
 	s := c.run(t, c.start, nil, "bash", "-c", hello+"curl -s -X POST web/a; sleep infinity")
-	if len(s.writes) != 2 || s.writes[0].Verb != "POST" || s.writes[1].By != protocol.WriteRecord_EXTERNAL || !s.writes[1].Changed {
-		t.Fatalf("%+v", s)
+	if len(s.writes) != 2 {
+		t.Fatalf("writes: got %d, want 2: %+v", len(s.writes), s)
 	}
+	expectEqual(t, "verb of the first write", s.writes[0].Verb, "POST")
+	expectEqual(t, "second writer", s.writes[1].By, protocol.WriteRecord_EXTERNAL)
+	expectEqual(t, "Changed of the second write", s.writes[1].Changed, true)
 	text, _ := os.ReadFile(filepath.Join(c.dir, "objects", c.load(t, s.ended.Snapshot).External))
-	expect(t, []string{string(text)}, []string{`{"app/a":"","dependency":1}` + "\n"})
+	expectEqual(t, "external state", string(text), `{"app/a":"","dependency":1}`+"\n")
 }
 
 func TestUnusableApplicationStubs(t *testing.T) {

@@ -49,7 +49,8 @@ const controllerVariable = "BE_CONTROLLER"
 
 func beController(name string) int {
 	go time.Sleep(1000 * time.Hour) // without any timer, Go takes select {} for a deadlock
-	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil).ClientConfig()
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, nil).ClientConfig()
 	if err == nil {
 		err = testControllers[name](context.Background(), config, clients.NewForConfigOrDie(config))
 	}
@@ -58,6 +59,19 @@ func beController(name string) int {
 		return 1
 	}
 	return 0
+}
+
+func newPod(name string) *corev1.Pod {
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}},
+	}
+}
+
+func createSecret(ctx context.Context, client clients.Interface, name string) error {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	_, err := client.CoreV1().Secrets("default").Create(ctx, secret, metav1.CreateOptions{})
+	return err
 }
 
 // follow creates a Secret for the ConfigMap "task" and records it there, retrying on errors.
@@ -72,7 +86,10 @@ func follow(ctx context.Context, _ *rest.Config, client clients.Interface) error
 			time.Sleep(wait)
 		}
 	}
-	informer.AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: handle, UpdateFunc: func(_, o any) { handle(o) }})
+	informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
+		AddFunc:    handle,
+		UpdateFunc: func(_, o any) { handle(o) },
+	})
 	factory.Start(ctx.Done())
 	select {}
 }
@@ -81,7 +98,7 @@ func followOne(ctx context.Context, client clients.Interface, task *corev1.Confi
 	if task.Name != "task" || task.Annotations["secret"] != "" {
 		return nil
 	}
-	_, err := client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "made"}}, metav1.CreateOptions{})
+	err := createSecret(ctx, client, "made")
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
@@ -94,7 +111,7 @@ func followOne(ctx context.Context, client clients.Interface, task *corev1.Confi
 // poll creates a Pod, polls until it is running, and then creates a Secret.
 func poll(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	pods := client.CoreV1().Pods("default")
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "polled"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}}}
+	pod := newPod("polled")
 	if _, err := pods.Create(ctx, pod, metav1.CreateOptions{}); err != nil {
 		return err
 	}
@@ -105,7 +122,7 @@ func poll(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 			return err
 		}
 	}
-	_, err := client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "made"}}, metav1.CreateOptions{})
+	err := createSecret(ctx, client, "made")
 	if err == nil {
 		select {}
 	}
@@ -114,11 +131,11 @@ func poll(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 
 // hurry makes a Pod, and a Secret right after it.
 func hurry(ctx context.Context, _ *rest.Config, client clients.Interface) error {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "hurried"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}}}
+	pod := newPod("hurried")
 	if _, err := client.CoreV1().Pods("default").Create(ctx, pod, metav1.CreateOptions{}); err != nil {
 		return err
 	}
-	if _, err := client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "made"}}, metav1.CreateOptions{}); err != nil {
+	if err := createSecret(ctx, client, "made"); err != nil {
 		return err
 	}
 	select {}
@@ -159,8 +176,10 @@ func show(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 
 // command executes a command in the Pod "worker" over both protocols.
 func command(ctx context.Context, config *rest.Config, client clients.Interface) error {
-	q := client.CoreV1().RESTClient().Post().Resource("pods").Namespace("default").Name("worker").SubResource("exec").
-		VersionedParams(&corev1.PodExecOptions{Command: []string{"greet", "you"}, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec)
+	options := &corev1.PodExecOptions{Command: []string{"greet", "you"}, Stdin: true, Stdout: true, Stderr: true}
+	q := client.CoreV1().RESTClient().Post().
+		Resource("pods").Namespace("default").Name("worker").SubResource("exec").
+		VersionedParams(options, scheme.ParameterCodec)
 	spdy, err := remotecommand.NewSPDYExecutor(config, "POST", q.URL())
 	if err != nil {
 		return err
@@ -171,7 +190,9 @@ func command(ctx context.Context, config *rest.Config, client clients.Interface)
 	}
 	for _, executor := range []remotecommand.Executor{spdy, socket} {
 		var out, errs bytes.Buffer
-		err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: bytes.NewBufferString("hello"), Stdout: &out, Stderr: &errs})
+		err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{
+			Stdin: bytes.NewBufferString("hello"), Stdout: &out, Stderr: &errs,
+		})
 		fmt.Printf("%q %q %v\n", out.String(), errs.String(), err)
 	}
 	select {}
@@ -213,13 +234,20 @@ func electing(ctx context.Context, config *rest.Config, client clients.Interface
 	if _, err := client.CoreV1().ConfigMaps("default").Create(ctx, object, metav1.CreateOptions{}); err != nil {
 		return err
 	}
-	lock, err := resourcelock.New("leases", "default", "toy", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: rand.Text()})
+	lock, err := resourcelock.New("leases", "default", "toy", client.CoreV1(), client.CoordinationV1(),
+		resourcelock.ResourceLockConfig{Identity: rand.Text()})
 	if err != nil {
 		return err
 	}
 	leaderelection.RunOrDie(ctx, leaderelection.LeaderElectionConfig{
-		Lock: lock, LeaseDuration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second,
-		Callbacks: leaderelection.LeaderCallbacks{OnStartedLeading: func(ctx context.Context) { follow(ctx, config, client) }, OnStoppedLeading: func() {}},
+		Lock:          lock,
+		LeaseDuration: 15 * time.Second,
+		RenewDeadline: 10 * time.Second,
+		RetryPeriod:   2 * time.Second,
+		Callbacks: leaderelection.LeaderCallbacks{
+			OnStartedLeading: func(ctx context.Context) { follow(ctx, config, client) },
+			OnStoppedLeading: func() {},
+		},
 	})
 	return nil
 }

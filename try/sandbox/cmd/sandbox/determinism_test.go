@@ -24,17 +24,24 @@ import (
 // electing.
 func curious(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	core, metadata := client.CoreV1(), metav1.ObjectMeta{GenerateName: "curious-"}
-	service, err := core.Services("default").Create(ctx, &corev1.Service{ObjectMeta: metadata, Spec: corev1.ServiceSpec{
-		Type: corev1.ServiceTypeNodePort, Ports: []corev1.ServicePort{{Port: 80}},
-	}}, metav1.CreateOptions{})
+	service, err := core.Services("default").Create(ctx, &corev1.Service{
+		ObjectMeta: metadata,
+		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, Ports: []corev1.ServicePort{{Port: 80}}},
+	}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
-	pod, err := core.Pods("default").Create(ctx, &corev1.Pod{ObjectMeta: metadata, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "b"}}}}, metav1.CreateOptions{})
+	pod, err := core.Pods("default").Create(ctx, &corev1.Pod{
+		ObjectMeta: metadata,
+		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "b"}}},
+	}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
-	for _, value := range []any{rand.Text(), service.Name, service.UID, service.Spec.ClusterIP, service.Spec.Ports[0].NodePort, pod.Spec.Volumes[0].Name} {
+	for _, value := range []any{
+		rand.Text(), service.Name, service.UID, service.Spec.ClusterIP,
+		service.Spec.Ports[0].NodePort, pod.Spec.Volumes[0].Name,
+	} {
 		fmt.Println("random", value)
 	}
 	fmt.Printf("fixed %d %d %x\n", os.Getpid(), time.Now().UnixNano(), config.CAData[len(config.CAData)-60:])
@@ -50,7 +57,10 @@ func (c *client) record(t *testing.T, id string, fault *protocol.Fault) (random 
 			t.Fatal(err)
 		}
 	}
-	return slices.DeleteFunc(strings.Split(all, "\n"), func(line string) bool { return !strings.HasPrefix(line, "random") }), all + fmt.Sprint(c.load(t, ended.Snapshot).Objects)
+	random = slices.DeleteFunc(strings.Split(all, "\n"), func(line string) bool {
+		return !strings.HasPrefix(line, "random")
+	})
+	return random, all + fmt.Sprint(c.load(t, ended.Snapshot).Objects)
 }
 
 func TestARunDependsOnlyOnItsRequest(t *testing.T) {
@@ -60,22 +70,25 @@ func TestARunDependsOnlyOnItsRequest(t *testing.T) {
 	}
 	first, _ := used.record(t, used.start, nil)
 	for _, text := range []string{
-		`action: "lost-response" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`,
+		`action: "lost-response" ` + afterSecret,
 		"action: 'race' order: 3", "action: 'paused-leader'", "action: 'second-process'", "",
 	} {
 		fault := parseFault(t, text)
 		used.record(t, used.start, fault) // the second run finds its responses in the memo
 		_, got := used.record(t, used.start, fault)
 		if _, want := fresh.record(t, fresh.start, fault); got != want {
-			t.Errorf("%s:\ngot %s\nwant %s", text, got, want)
+			t.Errorf("run with the fault {%s} in a used sandbox:\ngot %s\nwant %s", text, got, want)
 		}
 	}
 	restarted, _ := used.record(t, used.run(t, used.start, nil, "follow").writes[0].Snapshot, nil)
 	used.seed++
 	reseeded, _ := used.record(t, used.start, nil)
 	for i := range 6 {
-		if first[i] == restarted[i] || first[i] == reseeded[i] {
-			t.Errorf("%q is the same after a restart or with another seed", first[i])
+		if first[i] == restarted[i] {
+			t.Errorf("value %d after a restart: got %q again, want another", i, first[i])
+		}
+		if first[i] == reseeded[i] {
+			t.Errorf("value %d with another seed: got %q again, want another", i, first[i])
 		}
 	}
 }
@@ -87,10 +100,11 @@ func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
 		c.longestWaitMs = nil
 		whole := finished(t, c.run(t, c.start, nil, command...))
 		c.longestWaitMs = whole.ended.LongestWaitMs
-		expect(t, writes(finished(t, c.run(t, c.start, nil, command...))), writes(whole))
+		expect(t, "writes", writes(finished(t, c.run(t, c.start, nil, command...))), writes(whole))
 	}
 	c.longestWaitMs = []int64{1000} // a recovery may wait for longer than the reference run
-	expect(t, writes(finished(t, c.run(t, c.start, nil, "timed", "late"))), []string{"apply ConfigMap 201", "apply ConfigMap 200"})
+	expect(t, "writes", writes(finished(t, c.run(t, c.start, nil, "timed", "late"))),
+		[]string{"apply ConfigMap 201", "apply ConfigMap 200"})
 }
 
 func TestOnlyARunThatMayBeCutSkipsRepeatedPolls(t *testing.T) {
@@ -103,12 +117,12 @@ func TestOnlyARunThatMayBeCutSkipsRepeatedPolls(t *testing.T) {
 		return int(s.converged[0].LogLines), s.ended.PollsWhenIdle
 	}
 	all, isNoticed := polls(false, "nothing to do")
-	if some, _ := polls(true, "nothing to do"); !isNoticed || some > all/2 {
-		t.Errorf("%d of %d polls remain; noticed: %v", some, all, isNoticed)
-	}
-	if some, isNoticed := polls(true, `{"level":"error","msg":"stuck"}`); isNoticed || some < all {
-		t.Errorf("%d of %d failed polls remain; noticed: %v", some, all, isNoticed)
-	}
+	some, _ := polls(true, "nothing to do")
+	expectEqual(t, "PollsWhenIdle", isNoticed, true)
+	expectAtMost(t, "polls in a run that may be cut", some, all/2)
+	failed, isNoticed := polls(true, `{"level":"error","msg":"stuck"}`)
+	expectEqual(t, "PollsWhenIdle if the polls fail", isNoticed, false)
+	expectAtLeast(t, "failed polls in a run that may be cut", failed, all)
 }
 
 func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {
@@ -116,6 +130,7 @@ func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {
 		t.Skip(err)
 	}
 	c := given(t)
-	s := c.run(t, c.start, nil, "sh", "-c", "java -XX:+PrintFlagsFinal -version 2>&1 | grep -o 'UsePerfData *= [a-z]*' | tr -d ' '")
-	expect(t, s.ended.GetOutput(), []string{"UsePerfData=false"})
+	s := c.run(t, c.start, nil, "sh", "-c",
+		"java -XX:+PrintFlagsFinal -version 2>&1 | grep -o 'UsePerfData *= [a-z]*' | tr -d ' '")
+	expect(t, "output", s.ended.GetOutput(), []string{"UsePerfData=false"})
 }

@@ -13,15 +13,18 @@ import (
 
 // `review TOKEN AUDIENCE` prints the name of the token's Pod, or "rejected".
 const reviewTool = `review() {
-	curl -s --json '{"spec": {"token": "'$1'", "audiences": ["'$2'"]}}' 127.0.0.1:16443/apis/authentication.k8s.io/v1/tokenreviews |
+	curl -s --json '{"spec": {"token": "'$1'", "audiences": ["'$2'"]}}' \
+		127.0.0.1:16443/apis/authentication.k8s.io/v1/tokenreviews |
 		tr -d ' \n' | grep -oP 'pod-name":\["\K[^"]*' || echo rejected
 }
 `
 
 // podWithToken returns a command that creates a Pod with a token for the audience "results" at /t/token.
 func podWithToken(name, container string) string {
-	return postPod(name, `restartPolicy: Never, containers: [{`+container+`, volumeMounts: [{name: t, mountPath: /t}]}],
-		volumes: [{name: t, projected: {sources: [{serviceAccountToken: {path: token, audience: results, expirationSeconds: 600}}]}}]`)
+	return postPod(name, `restartPolicy: Never,
+		containers: [{`+container+`, volumeMounts: [{name: t, mountPath: /t}]}],
+		volumes: [{name: t, projected: {sources: [
+			{serviceAccountToken: {path: token, audience: results, expirationSeconds: 600}}]}}]`)
 }
 
 // lastingPartsOf returns a token's header and claims, without the values that depend on the time or on chance.
@@ -31,7 +34,7 @@ func lastingPartsOf(t *testing.T, token string) string {
 	for _, part := range strings.Split(token, ".")[:2] {
 		text, _ := base64.RawURLEncoding.DecodeString(part)
 		if err := json.Unmarshal(text, &fields); err != nil {
-			t.Fatalf("%q: %v", token, err)
+			t.Fatalf("decoding the token %q: %v", token, err)
 		}
 	}
 	for _, name := range []string{"exp", "iat", "nbf", "jti"} {
@@ -42,7 +45,8 @@ func lastingPartsOf(t *testing.T, token string) string {
 
 func TestTokensOfPods(t *testing.T) {
 	const stub = `. "$POD_ENV"; [ "$CALL" ] || exec cat "$POD_ROOT/t/token"
-		curl -s -H "Authorization: Bearer $(cat "$POD_ROOT/var/run/secrets/kubernetes.io/serviceaccount/token")" 127.0.0.1:16443/$CALL`
+		token=$(cat "$POD_ROOT/var/run/secrets/kubernetes.io/serviceaccount/token")
+		curl -s -H "Authorization: Bearer $token" 127.0.0.1:16443/$CALL`
 	c := reused(t)
 	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("3m"), PodStub: new(stub)}))
 	stubbed := podWithToken("a", "name: main, image: other") + "sleep 30; token=$(api pods/a/log); "
@@ -51,43 +55,57 @@ func TestTokensOfPods(t *testing.T) {
 	}
 
 	t.Run("a stub and a container each have their own", func(t *testing.T) {
-		got := output(t, podWithToken("b", shell("main", "cat /t/token"))+stubbed+"review $token results; review $(api pods/b/log) results")
-		expect(t, got, []string{"a", "b"})
+		got := output(t, podWithToken("b", shell("main", "cat /t/token"))+stubbed+
+			"review $token results; review $(api pods/b/log) results")
+		expect(t, "output", got, []string{"a", "b"})
 	})
 	t.Run("it holds only for its audience and while its Pod exists", func(t *testing.T) {
 		got := output(t, stubbed+`old=$token; review $old results; review $old other
-			api pods/a -o /dev/null -X DELETE; review $old results; `+stubbed+"review $old results; review $token results")
-		expect(t, got, []string{"a", "rejected", "rejected", "rejected", "a"})
+			api pods/a -o /dev/null -X DELETE; review $old results; `+
+			stubbed+"review $old results; review $token results")
+		expect(t, "output", got, []string{"a", "rejected", "rejected", "rejected", "a"})
 	})
 	t.Run("it follows restores and outlasts a jump of the clock", func(t *testing.T) {
 		first := c.script(t, c.start, nil, stubbed+"echo $token").ended
 		review := "review " + first.Output[0] + " results"
-		expect(t, output(t, review), []string{"rejected"})
-		week := &protocol.Fault{Action: "downtime", Trigger: &protocol.Trigger{Moment: protocol.Trigger_START}, Seconds: 7 * 24 * 3600}
-		expect(t, c.script(t, first.Snapshot, week, reviewTool+review).ended.Output, []string{"a"})
-		expect(t, output(t, review), []string{"rejected"})
+		expect(t, "output", output(t, review), []string{"rejected"})
+		week := &protocol.Fault{
+			Action:  "downtime",
+			Trigger: &protocol.Trigger{Moment: protocol.Trigger_START},
+			Seconds: 7 * 24 * 3600,
+		}
+		expect(t, "output", c.script(t, first.Snapshot, week, reviewTool+review).ended.Output,
+			[]string{"a"})
+		expect(t, "output", output(t, review), []string{"rejected"})
 	})
 	t.Run("it has the claims of one from the API server", func(t *testing.T) {
-		got := output(t, stubbed+`echo $token | fold -w 100; echo /; api serviceaccounts/default/token \
-			-d '{"spec": {"audiences": ["results"], "boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": "a"}}}' | grep -o 'eyJ[^"]*' | fold -w 100`)
+		const request = `{"spec": {"audiences": ["results"],
+			"boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": "a"}}}`
+		got := output(t, stubbed+`echo $token | fold -w 100; echo /
+			api serviceaccounts/default/token -d '`+request+`' | grep -o 'eyJ[^"]*' | fold -w 100`)
 		ours, real, _ := strings.Cut(strings.Join(got, ""), "/")
-		expect(t, []string{lastingPartsOf(t, ours)}, []string{lastingPartsOf(t, real)})
+		expectEqual(t, "header and claims", lastingPartsOf(t, ours), lastingPartsOf(t, real))
 	})
 	t.Run("a stub that sends it has the permissions of its account", func(t *testing.T) {
 		got := output(t, podWithToken("a", "name: main, image: other, env: [{name: CALL, value: api/v1/secrets}]")+
 			`sleep 30; api pods/a/log | grep -o 'system:serviceaccount:[a-z:]*\|cannot list'`)
-		expect(t, got, []string{"system:serviceaccount:default:default", "cannot list"})
+		expect(t, "output", got, []string{"system:serviceaccount:default:default", "cannot list"})
 	})
 }
 
 func TestTheControllerHasTheTokenOfItsPod(t *testing.T) {
 	c := reused(t)
-	q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}}}, ServiceAccount: new("none")})
+	q := withTools(t, &protocol.Campaign{
+		Processes:      []*protocol.Process{{Command: []string{"sh"}}},
+		ServiceAccount: new("none"),
+	})
 	q.Bundle = []string{write(t, "bundle.yaml", fmt.Sprintf(statefulOperator, "unmapped"))}
 	c.open(t, q)
-	s := c.script(t, c.start, nil, reviewTool+`for dir in /usr/share/stopgap-info /var/run/secrets/kubernetes.io/serviceaccount; do
-		review $(cat $dir/token) https://kubernetes.default.svc | cut -d- -f1; done`)
-	expect(t, s.ended.Output, []string{"operator", "operator"})
+	s := c.script(t, c.start, nil, reviewTool+`
+		for dir in /usr/share/stopgap-info /var/run/secrets/kubernetes.io/serviceaccount; do
+			review $(cat $dir/token) https://kubernetes.default.svc | cut -d- -f1
+		done`)
+	expect(t, "output", s.ended.Output, []string{"operator", "operator"})
 }
 
 func TestTheAPIServerHasARoleForEachBuiltInController(t *testing.T) {
@@ -99,5 +117,5 @@ func TestTheAPIServerHasARoleForEachBuiltInController(t *testing.T) {
 		}
 	}
 	c := given(t)
-	expect(t, c.script(t, c.start, nil, script+"echo done").ended.Output, []string{"done"})
+	expect(t, "output", c.script(t, c.start, nil, script+"echo done").ended.Output, []string{"done"})
 }

@@ -28,13 +28,18 @@ func TestEnvironmentAndHomeArePrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(home)
-	for name, text := range map[string]string{".kube/config": "real", "prod.yaml": "prod\n", ".local/bin/operator": `#!/bin/sh
+	const operator = `#!/bin/sh
 echo "key=$CLOUD_KEY given=$GIVEN host=$KUBERNETES_SERVICE_HOST home=$(ls -A ~) $PYTHONUSERBASE"
 touch ~/left
 grep -ao CLOUD_KEY /proc/$PPID/environ
 cat $1/prod.yaml 2>/dev/null
 test -e $1/.kube/config && echo config
-test -S $1/agent && echo socket`} {
+test -S $1/agent && echo socket`
+	for name, text := range map[string]string{
+		".kube/config":        "real",
+		"prod.yaml":           "prod\n",
+		".local/bin/operator": operator,
+	} {
 		os.MkdirAll(filepath.Dir(filepath.Join(home, name)), 0o755)
 		os.WriteFile(filepath.Join(home, name), []byte(text), 0o755)
 	}
@@ -43,16 +48,27 @@ test -S $1/agent && echo socket`} {
 		t.Fatal(err)
 	}
 	defer agent.Close()
-	outer := []string{"env", "-u", "PYTHONUSERBASE", "HOME=" + home, "PATH=" + home + "/.local/bin:" + os.Getenv("PATH"), "CLOUD_KEY=secret", "KUBECONFIG=" + home + "/prod.yaml", "KUBERNETES_SERVICE_HOST=real"}
+	outer := []string{
+		"env", "-u", "PYTHONUSERBASE",
+		"HOME=" + home,
+		"PATH=" + home + "/.local/bin:" + os.Getenv("PATH"),
+		"CLOUD_KEY=secret",
+		"KUBECONFIG=" + home + "/prod.yaml",
+		"KUBERNETES_SERVICE_HOST=real",
+	}
 	for _, test := range []struct{ by, want []string }{
 		{nil, []string{"key= given=yes host=127.0.0.1 home= " + home + "/.local"}},
 		{withoutNamespaces, []string{"key= given=yes host= home= " + home + "/.local", "prod", "config", "socket"}},
 	} {
 		c := launch(t, append(outer, test.by...)...)
 		defer c.close()
-		c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Environment: map[string]string{"GIVEN": "yes"}, Campaign: &protocol.Campaign{DependencyDump: new(`test "$CLOUD_KEY$GIVEN" = yes`)}})
+		c.open(t, &protocol.OpenRequest{
+			AllowHostNetwork: true,
+			Environment:      map[string]string{"GIVEN": "yes"},
+			Campaign:         &protocol.Campaign{DependencyDump: new(`test "$CLOUD_KEY$GIVEN" = yes`)},
+		})
 		for range 2 {
-			expect(t, c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
+			expect(t, "output", c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
 		}
 	}
 }
@@ -88,19 +104,16 @@ func TestShellCommandsShareAContainerThatEachRunReplaces(t *testing.T) {
 	}
 	text, _ := os.ReadFile(report)
 	passed := slices.Compact(slices.Sorted(strings.FieldsSeq(string(text))))
-	expect(t, passed, []string{"dependency", "dump", "pod", "verify"})
-	if _, err := os.Stat(filepath.Join(project, "from-dependency")); err == nil {
-		t.Error("the dependency has written to the project")
-	}
+	expect(t, "commands that passed", passed, []string{"dependency", "dump", "pod", "verify"})
+	expectNoFile(t, filepath.Join(project, "from-dependency"))
 }
 
 func TestHostNetworkIsRefusedByDefault(t *testing.T) {
 	c, s := launch(t, withoutNamespaces...), &transcript{}
 	defer c.close()
 	c.send(t, &protocol.OpenRequest{})
-	if c.receive(t, s, "opened"); s.failed.GetSource() != protocol.Failure_INPUT || !strings.Contains(s.failed.GetMessage(), "--allow-host-network") {
-		t.Errorf("%+v", s)
-	}
+	c.receive(t, s, "opened")
+	expectInputError(t, s, "--allow-host-network")
 }
 
 // A sandbox on the host's network serves only its controller.
@@ -109,29 +122,41 @@ func TestHostNetworkRejectsOtherUsers(t *testing.T) {
 	c := launch(t, withoutNamespaces...)
 	defer c.close()
 	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{
-		Apply: []string{write(t, "task.yaml", task)}, RealTime: new(true), RealHorizon: new("1h"), // the proxy responds only during a run
+		Apply:       []string{write(t, "task.yaml", task)},
+		RealTime:    new(true),
+		RealHorizon: new("1h"), // the proxy responds only during a run
 	}})
-	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
+	c.send(t, &protocol.RunRequest{
+		Snapshot:    c.start,
+		Command:     []string{os.Args[0]},
+		Environment: map[string]string{controllerVariable: "follow"},
+		TimeoutMs:   60000,
+	})
 	ports := c.listeningPorts()
 	if len(ports) != count {
-		t.Errorf("it listens on %v, want %d ports", ports, count)
+		t.Errorf("listening ports: got %v, want %d ports", ports, count)
 	}
-	otherUser := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}}
+	otherUser := &http.Client{
+		Timeout:   10 * time.Second,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true},
+	}
 	for _, port := range ports {
 		for _, scheme := range []string{"http", "https"} {
 			for _, header := range []string{"", "Bearer sandbox"} {
-				q, _ := http.NewRequest(http.MethodGet, fmt.Sprint(scheme, "://127.0.0.1:", port, "/api/v1/secrets"), nil)
+				url := fmt.Sprint(scheme, "://127.0.0.1:", port, "/api/v1/secrets")
+				q, _ := http.NewRequest(http.MethodGet, url, nil)
 				q.Header.Set("Authorization", header)
 				response, err := otherUser.Do(q)
 				if os.IsTimeout(err) {
-					t.Error(err)
+					t.Errorf("GET %s with %q: got %v, want a rejection", url, header, err)
 				}
 				if err != nil {
 					continue
 				}
 				response.Body.Close()
-				if code := response.StatusCode; code != http.StatusUnauthorized && code != http.StatusBadRequest { // 400: HTTP to a TLS port or the tunnel
-					t.Errorf("%s with %q: %d", q.URL, header, code)
+				// HTTP to a TLS port or the tunnel gives 400.
+				if code := response.StatusCode; code != http.StatusUnauthorized && code != http.StatusBadRequest {
+					t.Errorf("GET %s with %q: got %d, want 401 or 400", url, header, code)
 				}
 			}
 		}

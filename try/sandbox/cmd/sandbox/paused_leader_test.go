@@ -20,7 +20,8 @@ import (
 // leading retries a write every ten seconds as the leader. Its argument is its reaction to losing
 // the lock: "exits", "stops" or "continues".
 func leading(ctx context.Context, _ *rest.Config, client clients.Interface) error {
-	lock, err := resourcelock.New("leases", "default", "leader", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: rand.Text()})
+	lock, err := resourcelock.New("leases", "default", "leader", client.CoreV1(), client.CoordinationV1(),
+		resourcelock.ResourceLockConfig{Identity: rand.Text()})
 	if err != nil {
 		return err
 	}
@@ -33,8 +34,11 @@ func leading(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 		}
 	}
 	leaderelection.RunOrDie(ctx, leaderelection.LeaderElectionConfig{
-		Lock: lock, LeaseDuration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second,
-		Callbacks: leaderelection.LeaderCallbacks{OnStartedLeading: work, OnStoppedLeading: func() {}},
+		Lock:          lock,
+		LeaseDuration: 15 * time.Second,
+		RenewDeadline: 10 * time.Second,
+		RetryPeriod:   2 * time.Second,
+		Callbacks:     leaderelection.LeaderCallbacks{OnStartedLeading: work, OnStoppedLeading: func() {}},
 	})
 	if os.Args[1] != "exits" {
 		time.Sleep(1000 * time.Hour)
@@ -44,14 +48,14 @@ func leading(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 
 func TestEachReplicaHasItsOwnHostName(t *testing.T) {
 	c := launchAlone(t)
-	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
+	bundle := write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
 		Processes:      []*protocol.Process{{Command: []string{"sh"}, Env: []string{controllerVariable + "=leading"}}},
 		ServiceAccount: new("none"),
 	}})
 	const script = `[ "$(uname -n)" = "$HOSTNAME" ] && getent hosts "$HOSTNAME" && exec "$0" stops`
-	if s := finished(t, c.run(t, c.start, parseFault(t, "action: 'paused-leader'"), "sh", "-c", script, os.Args[0])); !s.ended.FaultFired {
-		t.Error("the second replica did not take over:", s.ended)
-	}
+	s := finished(t, c.run(t, c.start, parseFault(t, "action: 'paused-leader'"), "sh", "-c", script, os.Args[0]))
+	expectFired(t, "the takeover by the second replica", s, true)
 }
 
 func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
@@ -59,11 +63,12 @@ func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
 	for _, reaction := range []string{"exits", "stops", "continues"} {
 		s := finished(t, c.run(t, c.start, fault, "leading", reaction))
 		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Name == "a" && w.Changed })
-		if !s.ended.FaultFired || at < 0 || s.writes[at].Deposed != (reaction == "continues") {
-			t.Error(reaction, s.writes[:at+1], s.ended)
+		expectFired(t, "the pause of a leader that "+reaction, s, true)
+		if at < 0 {
+			t.Errorf("writes of a leader that %s: got %v, want a change of a", reaction, s.writes)
+		} else if got, want := s.writes[at].Deposed, reaction == "continues"; got != want {
+			t.Errorf("Deposed of a leader that %s: got %t, want %t: %v", reaction, got, want, s.writes[:at+1])
 		}
 	}
-	if c.run(t, c.start, fault, "follow").ended.FaultFired {
-		t.Error("a controller without leader election was paused")
-	}
+	expectFired(t, "the pause of a controller without leader election", c.run(t, c.start, fault, "follow"), false)
 }

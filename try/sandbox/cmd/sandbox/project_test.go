@@ -29,15 +29,39 @@ spec:
         volumeMounts: [{name: settings, mountPath: /stopgap-settings}]
         command: [/manager, serve]
         args: ["--namespace=$(OWN)"]
-        env: [{name: OWN, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}, {name: BE_CONTROLLER, value: hooked}]
+        env:
+        - {name: OWN, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        - {name: BE_CONTROLLER, value: hooked}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: system}, data: {mode: mounted}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings, namespace: system}
+data: {mode: mounted}
 ---
-{apiVersion: cert-manager.io/v1, kind: Certificate, metadata: {name: serving, namespace: system}}
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {name: serving, namespace: system}
 ---
-{apiVersion: batch/v1, kind: Job, metadata: {name: hook, namespace: system}}
+apiVersion: batch/v1
+kind: Job
+metadata: {name: hook, namespace: system}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: unwanted}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: unwanted}
+`
+
+// adminAccount gives the account of operatorDeployment every permission.
+const adminAccount = `
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: operator, namespace: system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: all}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects: [{kind: ServiceAccount, name: operator, namespace: system}]
 `
 
 // launchAlone starts a sandbox that ends with the test.
@@ -52,13 +76,14 @@ func (c *client) refuses(t *testing.T, q *protocol.OpenRequest, want string) {
 	s := &transcript{}
 	c.send(t, q)
 	if c.receive(t, s, "opened"); !strings.Contains(s.failed.GetMessage(), want) {
-		t.Errorf("got %v, want %q", s.failed, want)
+		t.Errorf("failure: got %v, want one that contains %q", s.failed, want)
 	}
 }
 
 func TestABundleInstallsTheOperator(t *testing.T) {
 	c := reused(t)
-	bundle := write(t, "bundle.yaml", strings.Join([]string{versioned, hooks, permissions, operatorDeployment}, "\n---\n"))
+	documents := []string{versioned, hooks, permissions, operatorDeployment}
+	bundle := write(t, "bundle.yaml", strings.Join(documents, "\n---\n"))
 	q := &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{os.Args[0]}, Deployment: new("other")}},
 		Namespace: new("shop"),
@@ -70,32 +95,35 @@ func TestABundleInstallsTheOperator(t *testing.T) {
 	c.refuses(t, q, "no Deployment other (found: operator)")
 	q.Campaign.Processes = []*protocol.Process{{Command: []string{os.Args[0]}, ExtraArgs: []string{"--extra"}}}
 	opened := c.open(t, q)
-	if opened.ServiceAccount != "system/operator" || len(opened.Skipped) != 2 || opened.Skipped[0].File != "Job/hook" || opened.Skipped[1].File != "Certificate/serving" {
-		t.Error(opened)
+	expectEqual(t, "service account", opened.ServiceAccount, "system/operator")
+	var skipped []string
+	for _, one := range opened.Skipped {
+		skipped = append(skipped, one.File)
 	}
+	expect(t, "skipped objects", skipped, []string{"Job/hook", "Certificate/serving"})
 	objects, _ := c.store(t).ObjectsOf(c.start)
-	if find(objects, "/shop/task").GetLabels()["hooked"] != "yes" {
-		t.Errorf("the webhook did not see %v", find(objects, "/task"))
-	}
+	expectEqual(t, "the webhook's label on shop/task", find(objects, "/shop/task").GetLabels()["hooked"], "yes")
 	for _, name := range []string{"/unwanted", "Deployment/system/operator"} {
-		if find(objects, name).GetName() != "" {
-			t.Errorf("%s was created", name)
-		}
+		expectNoObject(t, objects, name)
 	}
 	script := write(t, "show", "#!/bin/sh\necho \"$* $OWN\"")
 	os.Chmod(script, 0o755)
-	expect(t, c.run(t, c.start, nil, script).ended.GetOutput(), []string{"serve --namespace=system --extra system"})
-	expect(t, c.run(t, c.start, nil, script, "own").ended.GetOutput(), []string{"own --namespace=system --extra system"})
+	expect(t, "output", c.run(t, c.start, nil, script).ended.GetOutput(),
+		[]string{"serve --namespace=system --extra system"})
+	expect(t, "output", c.run(t, c.start, nil, script, "own").ended.GetOutput(),
+		[]string{"own --namespace=system --extra system"})
 }
 
 func TestAProcessFindsWhatItsPodWould(t *testing.T) {
 	c := reused(t)
-	const everything = `{apiVersion: v1, kind: ServiceAccount, metadata: {name: operator, namespace: system}}
----
-{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: all},
-  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}, subjects: [{kind: ServiceAccount, name: operator, namespace: system}]}`
-	q := &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", everything+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
-		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}, Files: []string{"absent:/stopgap-app/template"}, WorkingDir: new("/stopgap-app")}},
+	bundle := write(t, "bundle.yaml", adminAccount+"---"+operatorDeployment)
+	q := &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{
+			Command:    []string{"sh"},
+			Args:       &protocol.Arguments{},
+			Files:      []string{"absent:/stopgap-app/template"},
+			WorkingDir: new("/stopgap-app"),
+		}},
 	}}
 	c.refuses(t, q, "files: absent:/stopgap-app/template: no such file")
 	q.Campaign.Processes[0].Files[0] = write(t, "template", "copied\n") + ":/stopgap-app/template"
@@ -112,23 +140,23 @@ for owner in (one["metadata"]["ownerReferences"] for _ in range(2)):
     print(one["kind"], one["metadata"]["uid"] == owner[0]["uid"])
 `
 	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "own.py", script))
-	expect(t, s.ended.GetOutput(), []string{"mounted copied /stopgap-app", "True 127.0.0.1", "Running", "ReplicaSet True", "Deployment True"})
+	expect(t, "output", s.ended.GetOutput(),
+		[]string{"mounted copied /stopgap-app", "True 127.0.0.1", "Running", "ReplicaSet True", "Deployment True"})
 	if len(s.writes) > 0 {
-		t.Errorf("the built-in controllers had work left: %v", s.writes)
+		t.Errorf("writes of the built-in controllers: got %v, want none", s.writes)
 	}
-	if _, err := os.Stat("/stopgap-app"); err == nil {
-		t.Error("the host has changed")
-	}
+	expectNoFile(t, "/stopgap-app")
 }
 
 func TestThePodStubCallsTheControllersOwnService(t *testing.T) {
-	const service = `{apiVersion: v1, kind: Service, metadata: {name: callback, namespace: system},
-  spec: {selector: {app: operator}, ports: [{port: 80, targetPort: 8080}]}}
----
-{apiVersion: v1, kind: ServiceAccount, metadata: {name: operator, namespace: system}}
----
-{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: all},
-  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}, subjects: [{kind: ServiceAccount, name: operator, namespace: system}]}`
+	const service = `
+apiVersion: v1
+kind: Service
+metadata: {name: callback, namespace: system}
+spec:
+  selector: {app: operator}
+  ports: [{port: 80, targetPort: 8080}]
+`
 	const script = `
 import http.server, json, urllib.request
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -138,42 +166,64 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
     def log_message(self, *_): pass
 server = http.server.HTTPServer(("", 8080), Handler)
-pod = {"metadata": {"name": "p"}, "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "any"}]}}
-urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:16443/api/v1/namespaces/default/pods", json.dumps(pod).encode(), {"Content-Type": "application/json"}))
+pod = {
+    "metadata": {"name": "p"},
+    "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "any"}]},
+}
+urllib.request.urlopen(urllib.request.Request(
+    "http://127.0.0.1:16443/api/v1/namespaces/default/pods",
+    json.dumps(pod).encode(),
+    {"Content-Type": "application/json"}))
 server.serve_forever(poll_interval=3600)
 `
 	c := reused(t)
-	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", service+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
+	bundle := write(t, "bundle.yaml", service+"---"+adminAccount+"---"+operatorDeployment)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
 		PodStub:   new("curl -sf callback.system/done"),
 	}})
 	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "server.py", script))
-	expect(t, s.ended.GetOutput(), []string{"called /done"})
-	if phase := c.podAtEnd(t, s, "p").Status.Phase; phase != "Succeeded" {
-		t.Error(phase)
-	}
+	expect(t, "output", s.ended.GetOutput(), []string{"called /done"})
+	expectEqual(t, "phase", c.podAtEnd(t, s, "p").Status.Phase, "Succeeded")
 }
 
 func TestPodsStartAfreshInEachRunOfAControllerWithAVolume(t *testing.T) {
 	c := reused(t)
-	q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
-		Apply: []string{write(t, "pod.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{"+shell("main", "sleep infinity")+"}]}}")}})
+	pod := `
+apiVersion: v1
+kind: Pod
+metadata: {name: p}
+spec:
+  containers: [{` + shell("main", "sleep infinity") + `}]
+`
+	q := withTools(t, &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
+		Apply:     []string{write(t, "pod.yaml", pod)},
+	})
 	q.Bundle = []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}
 	c.open(t, q)
 	for range 3 {
-		if s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity"); len(s.ended.GetObservations().GetRealImages()) != 1 {
-			t.Fatal(s.failed, s.ended)
+		s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity")
+		if got := s.ended.GetObservations().GetRealImages(); len(got) != 1 {
+			t.Fatalf("real images: got %v, want one\nend: %v\nfailure: %v", got, s.ended, s.failed)
 		}
 	}
 }
 
 func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
 	c, source := reused(t), t.TempDir()
-	files := []string{source + "/base:/stopgap-app", source + "/more:/stopgap-app", source + "/base/same:/stopgap-app/same"}
+	files := []string{
+		source + "/base:/stopgap-app",
+		source + "/more:/stopgap-app",
+		source + "/base/same:/stopgap-app/same",
+	}
 	for i := range 30 {
 		files = append(files, fmt.Sprint(source, "/base/same:/stopgap-", i))
 	}
-	for _, name := range []string{"base/conf/mode", "base/conf/hidden", "base/same", "base/lib/kept", "base/lib/replaced", "more/lib/replaced"} {
+	for _, name := range []string{
+		"base/conf/mode", "base/conf/hidden", "base/same",
+		"base/lib/kept", "base/lib/replaced", "more/lib/replaced",
+	} {
 		os.MkdirAll(filepath.Dir(filepath.Join(source, name)), 0o755)
 		os.WriteFile(filepath.Join(source, name), []byte(name+"\n"), 0o644)
 	}
@@ -181,11 +231,12 @@ func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
 	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", bundle)}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{"sh"}, Files: files}},
 	}})
-	s := c.run(t, c.start, nil, "sh", "-c", "cd /stopgap-app; touch new 2>&-; echo *; cat same lib/* /stopgap-29 conf/*; echo")
-	expect(t, s.ended.GetOutput(), []string{"conf lib same", "base/same", "base/lib/kept", "more/lib/replaced", "base/same", "mounted"})
-	if text, _ := os.ReadFile(source + "/base/conf/mode"); string(text) != "base/conf/mode\n" {
-		t.Error("the host has changed")
-	}
+	s := c.run(t, c.start, nil, "sh", "-c",
+		"cd /stopgap-app; touch new 2>&-; echo *; cat same lib/* /stopgap-29 conf/*; echo")
+	expect(t, "output", s.ended.GetOutput(),
+		[]string{"conf lib same", "base/same", "base/lib/kept", "more/lib/replaced", "base/same", "mounted"})
+	text, _ := os.ReadFile(source + "/base/conf/mode")
+	expectEqual(t, "the covered file on the host", string(text), "base/conf/mode\n")
 }
 
 func expectStep(expression string) *protocol.Step {
@@ -194,12 +245,29 @@ func expectStep(expression string) *protocol.Step {
 
 func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	c := reused(t)
-	samples := filepath.Dir(write(t, "a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndta: {}\n---\n"+plan+"\n---\na: b: c"))
-	c.refuses(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{samples}}}, "none of the initial objects is usable")
-	os.WriteFile(filepath.Join(samples, "b.yaml"), []byte(task+`---
-{apiVersion: v1, kind: Namespace, metadata: {name: empty}, status: {}}
+	const unusable = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: a}
+dta: {}
 ---
-{apiVersion: v1, kind: ResourceQuota, metadata: {name: used, namespace: empty}, status: {used: {pods: "7"}}}`), 0o644)
+` + plan + `
+---
+a: b: c`
+	const usable = task + `---
+apiVersion: v1
+kind: Namespace
+metadata: {name: empty}
+status: {}
+---
+apiVersion: v1
+kind: ResourceQuota
+metadata: {name: used, namespace: empty}
+status: {used: {pods: "7"}}
+`
+	samples := filepath.Dir(write(t, "a.yaml", unusable))
+	c.refuses(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{samples}}},
+		"none of the initial objects is usable")
+	os.WriteFile(filepath.Join(samples, "b.yaml"), []byte(usable), 0o644)
 	const hour = 3600_000
 	isPatched := `objects.exists(o, o.metadata.name == "task" && has(o.data))`
 	opened := c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
@@ -208,8 +276,13 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 			{}, {Command: []string{os.Args[0]}, Env: []string{controllerVariable + "=follow"}},
 		},
 		Steps: []*protocol.Step{
-			expectStep("!" + isPatched), {Action: &protocol.Step_Advance{Advance: "3h"}}, expectStep(isPatched),
-			{Action: &protocol.Step_Patch{Patch: &protocol.Patch{Object: new("ConfigMap/task"), Source: &protocol.Patch_Merge{Merge: `{"data":{"a":"b"}}`}}}},
+			expectStep("!" + isPatched),
+			{Action: &protocol.Step_Advance{Advance: "3h"}},
+			expectStep(isPatched),
+			{Action: &protocol.Step_Patch{Patch: &protocol.Patch{
+				Object: new("ConfigMap/task"),
+				Source: &protocol.Patch_Merge{Merge: `{"data":{"a":"b"}}`},
+			}}},
 			expectStep("true && " + isPatched),
 		},
 	}})
@@ -217,35 +290,36 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	for _, one := range opened.Skipped {
 		skipped = append(skipped, fmt.Sprint(filepath.Base(one.File), " ", one.Unusable))
 	}
-	expect(t, skipped, []string{"a.yaml:12 true", "a.yaml:7 true", "a.yaml:4 true"})
+	expect(t, "skipped samples", skipped, []string{"a.yaml:12 true", "a.yaml:7 true", "a.yaml:4 true"})
 	objects, _ := c.store(t).ObjectsOf(c.start)
-	if status := fmt.Sprint(find(objects, "/used").Object["status"]); !strings.Contains(status, "pods:7") {
-		t.Errorf("the status is %s", status)
-	}
+	expectContains(t, "status of the quota", fmt.Sprint(find(objects, "/used").Object["status"]), "pods:7")
 
 	patchMs := func(s *transcript) int64 {
-		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Verb == "patch" && w.By == protocol.WriteRecord_USER })
+		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool {
+			return w.Verb == "patch" && w.By == protocol.WriteRecord_USER
+		})
 		if at < 0 {
-			t.Fatal(s.ended, s.failed)
+			t.Fatalf("writes: got %v, want a patch by the user\nend: %v\nfailure: %v", s.writes, s.ended, s.failed)
 		}
 		return s.writes[at].Ms
 	}
 	s := c.run(t, c.start, nil, "sleep", "infinity")
-	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	expect(t, unmetIn(s.ended), []string{isPatched})
+	expect(t, "writes", writes(s), []string{"create Secret 201", "update ConfigMap 200"})
+	expect(t, "unmet expectations", unmetIn(s.ended), []string{isPatched})
 	// A restart, and steps while the controller is down, wait just as long.
 	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
 		c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 2}, "sleep", "infinity")} {
 		if ms := patchMs(run); ms < 3*hour-1000 || ms > 4*hour {
-			t.Errorf("the patch follows after %d ms", ms)
+			t.Errorf("time of the patch: got %d ms, want %d to %d", ms, 3*hour-1000, 4*hour)
 		}
 	}
 
-	if end := c.run(t, c.start, nil, "sh", "-c", "sleep 1; exit 3").ended; end.GetReason() != protocol.Ended_EXITED || !slices.Contains(end.Output, "process 1 exited with code 3") {
-		t.Errorf("one process exits: %v", end)
-	}
-	termination := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`)
-	if end := c.run(t, c.start, termination, "sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity & wait").ended; end.GetReason() != protocol.Ended_TERMINATED || !slices.Contains(end.Output, "finished") {
-		t.Errorf("SIGTERM: %v", end)
-	}
+	exited := c.run(t, c.start, nil, "sh", "-c", "sleep 1; exit 3")
+	expectReason(t, exited, protocol.Ended_EXITED)
+	expectOutputLine(t, exited, "process 1 exited with code 3")
+
+	terminated := c.run(t, c.start, parseFault(t, `action: "shutdown" `+afterSecret),
+		"sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity & wait")
+	expectReason(t, terminated, protocol.Ended_TERMINATED)
+	expectOutputLine(t, terminated, "finished")
 }

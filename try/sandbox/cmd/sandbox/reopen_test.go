@@ -57,26 +57,29 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 	later := reused(t)
 	later.open(t, campaign())
 	if later.start != fresh.start {
-		t.Errorf("the initial snapshots differ:\n%v\n%v", later.load(t, later.start), fresh.load(t, fresh.start))
+		t.Errorf("initial snapshot after other campaigns:\ngot %v\nwant %v",
+			later.load(t, later.start), fresh.load(t, fresh.start))
 	}
 	if _, got := later.record(t, later.start, nil); got != wantRun {
-		t.Errorf("got %s\nwant %s", got, wantRun)
+		t.Errorf("run after other campaigns:\ngot %s\nwant %s", got, wantRun)
 	}
-	expect(t, later.run(t, later.start, nil, "sh", "-c", look).ended.GetOutput(), wantView)
+	expect(t, "output", later.run(t, later.start, nil, "sh", "-c", look).ended.GetOutput(), wantView)
 
 	// The seed has decided the API server's certificate.
 	other, s := campaign(), &transcript{}
 	other.Campaign.Seed = new(uint32(2))
 	fresh.send(t, other)
 	if fresh.receive(t, s, "opened"); s.failed.GetSource() != protocol.Failure_USED {
-		t.Errorf("another seed gives %v", s.failed)
+		t.Errorf("failure with another seed: got %v, want the source USED", s.failed)
 	}
 }
 
 func TestOtherStepsKeepTheInstallation(t *testing.T) {
 	crd, sample := write(t, "crd.yaml", versioned), write(t, "task.yaml", task)
 	campaign := func(steps ...*protocol.Step) *protocol.OpenRequest {
-		return &protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: []string{crd}, Apply: []string{sample}, Steps: steps}}
+		return &protocol.OpenRequest{Campaign: &protocol.Campaign{
+			Crds: []string{crd}, Apply: []string{sample}, Steps: steps,
+		}}
 	}
 	again := &protocol.Step{Action: &protocol.Step_Apply{Apply: sample}}
 	wait := &protocol.Step{Action: &protocol.Step_Advance{Advance: "1h"}}
@@ -91,7 +94,8 @@ func TestOtherStepsKeepTheInstallation(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.open(t, campaign(wait, again))
-	if _, got := c.record(t, c.start, nil); c.start != whole.start || got != want {
-		t.Errorf("got %s from %s\nwant %s from %s", got, c.start, want, whole.start)
+	expectEqual(t, "initial snapshot", c.start, whole.start)
+	if _, got := c.record(t, c.start, nil); got != want {
+		t.Errorf("run with the kept installation:\ngot %s\nwant %s", got, want)
 	}
 }

@@ -11,8 +11,10 @@ import (
 
 // statefulOperator takes the image of the controller's container.
 const statefulOperator = `
-{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
-  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -50,39 +52,44 @@ func TestTheControllerIsAPodOfWhichOnlyClaimsSurviveACrash(t *testing.T) {
 		for dir in /data /scratch /var; do echo started >>$dir/log; echo $dir $(cat $dir/log); done
 		[ -e /usr/bin/greet ] && echo image $(id -u) || echo host $(id -u)
 		[ -s /usr/share/stopgap-info/token ] && echo $(cat /usr/share/stopgap-info/app)
-		curl -sS -o /dev/null --cacert /var/run/secrets/kubernetes.io/serviceaccount/ca.crt --json '{"metadata": {"name": "a"}}' \
+		curl -sS -o /dev/null --cacert /var/run/secrets/kubernetes.io/serviceaccount/ca.crt \
+			--json '{"metadata": {"name": "a"}}' \
 			https://kubernetes.default.svc/api/v1/namespaces/default/configmaps
 		echo late >>/data/log
 		sleep infinity`
 	for image, root := range map[string]string{"tools": "image 999", "unmapped": fmt.Sprint("host ", os.Getuid())} {
 		c := reused(t)
-		q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}}}, ServiceAccount: new("none")})
+		q := withTools(t, &protocol.Campaign{
+			Processes:      []*protocol.Process{{Command: []string{"sh"}}},
+			ServiceAccount: new("none"),
+		})
 		q.Bundle = []string{write(t, "bundle.yaml", fmt.Sprintf(statefulOperator, image))}
 		c.open(t, q)
 		first := finished(t, c.run(t, c.start, nil, "sh", "-c", script))
 		want := []string{"/data started", "/scratch prepared started", "/var started", root, "operator"}
-		expect(t, first.ended.Output, want)
-		if got := strings.Join(writes(first), ", "); got != "create ConfigMap 201" {
-			t.Fatal(got)
+		expect(t, "output", first.ended.Output, want)
+		if got, want := strings.Join(writes(first), ", "), "create ConfigMap 201"; got != want {
+			t.Fatalf("writes with the image %s: got %q, want %q", image, got, want)
 		}
 		want[0] = "/data started started"
-		expect(t, finished(t, c.run(t, first.writes[0].Snapshot, nil, "sh", "-c", script)).ended.Output, want)
+		expect(t, "output", finished(t, c.run(t, first.writes[0].Snapshot, nil, "sh", "-c", script)).ended.Output, want)
 	}
 }
 
 func TestEachRestartDiscardsTheFilesOfTheProject(t *testing.T) {
 	c := given(t)
 	end := c.run(t, c.start, nil, "sh", "-c", "echo started >>left; cat left; exit 1").ended
-	expect(t, end.GetOutput(), []string{"started"})
-	if isOnHost := os.Remove("left") == nil; isOnHost || end.GetRestarts() == 0 {
-		t.Errorf("the file is on the host: %v; %v", isOnHost, end)
-	}
+	expect(t, "output", end.GetOutput(), []string{"started"})
+	expectEqual(t, "the file is on the host", os.Remove("left") == nil, false)
+	expectAtLeast(t, "restarts", end.GetRestarts(), 1)
 }
 
 func TestTheFirstProcessLeadsToNoFileOfTheHost(t *testing.T) {
 	c := given(t)
-	script := hello + "cat /proc/1/root" + write(t, "marker", "reached\n") + " 2>/dev/null || echo hidden; sleep infinity"
-	expect(t, c.run(t, c.start, nil, "bash", "-c", script).ended.GetOutput(), []string{"hidden"})
+	marker := write(t, "marker", "reached\n")
+	script := hello + "cat /proc/1/root" + marker + " 2>/dev/null || echo hidden; sleep infinity"
+	expect(t, "output", c.run(t, c.start, nil, "bash", "-c", script).ended.GetOutput(),
+		[]string{"hidden"})
 }
 
 func TestKernelSettingsAreReadOnly(t *testing.T) {
@@ -93,7 +100,7 @@ func TestKernelSettingsAreReadOnly(t *testing.T) {
 		c := launch(t) // a sandbox cannot change its clock
 		defer c.close()
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{RealTime: &realTime, RealHorizon: new("1s")}})
-		expect(t, c.run(t, c.start, nil, "bash", "-c", hello+script).ended.GetOutput(),
+		expect(t, "output", c.run(t, c.start, nil, "bash", "-c", hello+script).ended.GetOutput(),
 			[]string{"read-only vm/max_map_count", "read-only net/ipv4/ip_forward"})
 	}
 }
@@ -105,19 +112,24 @@ func TestTheFilesOfAStepSurviveACrashOfTheController(t *testing.T) {
 		Verify: &protocol.Client{Command: new("cat /tmp/login")},
 	}})
 	first := c.script(t, c.start, nil, "")
-	if failure := c.script(t, first.converged[1].Snapshot, nil, "").converged[0].VerifyFailure; failure != "" {
-		t.Error(failure)
-	}
+	restarted := c.script(t, first.converged[1].Snapshot, nil, "")
+	expectEqual(t, "failure of verify", restarted.converged[0].VerifyFailure, "")
 }
 
 func TestALateAggregatedRoleIsReported(t *testing.T) {
-	const role = `{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, rules: [{apiGroups: [a], resources: [b], verbs: [get]}],
-  metadata: {name: late, labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}}}`
+	const role = `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: late
+  labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
+rules: [{apiGroups: [a], resources: [b], verbs: [get]}]
+`
 	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Steps: []*protocol.Step{{Action: &protocol.Step_Apply{Apply: write(t, "role.yaml", role)}}},
 	}})
 	if missing := c.script(t, c.start, nil, "").ended.Observations.MissingFeatures; len(missing) != 1 {
-		t.Error(missing)
+		t.Errorf("missing features: got %v, want one", missing)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -156,7 +157,7 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 		t.Fatal(s.failed.GetMessage())
 	}
 	if q.Tracer != "" && !s.opened.VirtualClock {
-		t.Fatal(s.opened.Limits)
+		t.Fatalf("VirtualClock: got false, want true; limits: %q", s.opened.Limits)
 	}
 	c.start = s.opened.Snapshot
 	return s.opened
@@ -165,7 +166,15 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 // run executes a whole run of a test controller or another command.
 func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
 	t.Helper()
-	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000, Seed: c.seed, LongestWaitMs: c.longestWaitMs, MayBeCut: c.mayBeCut}
+	q := &protocol.RunRequest{
+		Snapshot:      id,
+		Command:       command,
+		Fault:         fault,
+		TimeoutMs:     60000,
+		Seed:          c.seed,
+		LongestWaitMs: c.longestWaitMs,
+		MayBeCut:      c.mayBeCut,
+	}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
 		q.Command = append([]string{os.Args[0]}, command[1:]...)
@@ -212,12 +221,23 @@ func given(t *testing.T) *client {
 	tier.Full(t)
 	if shared == nil {
 		c := launch(t)
-		wanted := write(t, "wanted.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted}}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted-too}}")
+		wanted := write(t, "wanted.yaml", `
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: wanted}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: wanted-too}
+`)
 		dependency := filepath.Join(c.dir, "outside")
 		os.WriteFile(dependency, []byte("first"), 0o644)
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
-			Apply:              []string{write(t, "task.yaml", task)},
-			Steps:              []*protocol.Step{{Action: &protocol.Step_Apply{Apply: wanted}}, {Action: &protocol.Step_Delete{Delete: "ConfigMap/wanted"}}},
+			Apply: []string{write(t, "task.yaml", task)},
+			Steps: []*protocol.Step{
+				{Action: &protocol.Step_Apply{Apply: wanted}},
+				{Action: &protocol.Step_Delete{Delete: "ConfigMap/wanted"}},
+			},
 			Processes:          writing(dependency),
 			ExecStub:           new(`read line; echo "$line $EXEC"; exit 3`),
 			DependencyDump:     new("cat " + dependency),
@@ -240,38 +260,101 @@ func writes(s *transcript) (all []string) {
 	return all
 }
 
-func expect(t *testing.T, got, want []string) {
+func expect(t *testing.T, what string, got, want []string) {
 	t.Helper()
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("%s: got %q, want %q", what, got, want)
+	}
+}
+
+func expectEqual[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %q, want %q", what, fmt.Sprint(got), fmt.Sprint(want))
+	}
+}
+
+func expectAtLeast[T cmp.Ordered](t *testing.T, what string, got, least T) {
+	t.Helper()
+	if got < least {
+		t.Errorf("%s: got %v, want at least %v", what, got, least)
+	}
+}
+
+func expectAtMost[T cmp.Ordered](t *testing.T, what string, got, most T) {
+	t.Helper()
+	if got > most {
+		t.Errorf("%s: got %v, want at most %v", what, got, most)
+	}
+}
+
+func expectContains(t *testing.T, what, got, part string) {
+	t.Helper()
+	if !strings.Contains(got, part) {
+		t.Errorf("%s: got %q, want it to contain %q", what, got, part)
+	}
+}
+
+func expectNoFile(t *testing.T, path string) {
+	t.Helper()
+	if info, err := os.Lstat(path); err == nil {
+		t.Errorf("%s on the host: got a file with the mode %v, want none", path, info.Mode())
+	}
+}
+
+func expectReason(t *testing.T, s *transcript, want protocol.Ended_Reason) {
+	t.Helper()
+	if got := s.ended.GetReason(); got != want {
+		t.Errorf("reason for the end: got %v, want %v\nend: %v\nfailure: %v", got, want, s.ended, s.failed)
+	}
+}
+
+func expectOutputLine(t *testing.T, s *transcript, line string) {
+	t.Helper()
+	if got := s.ended.GetOutput(); !slices.Contains(got, line) {
+		t.Errorf("output: got %q, want the line %q in it", got, line)
+	}
+}
+
+// expectFired checks whether the fault of a run has fired. The run must have an end.
+func expectFired(t *testing.T, fault string, s *transcript, want bool) {
+	t.Helper()
+	if s.ended == nil {
+		t.Fatalf("run with %s: got the failure %v, want an end", fault, s.failed)
+	}
+	if got := s.ended.FaultFired; got != want {
+		t.Errorf("FaultFired of %s: got %t, want %t\nend: %v", fault, got, want, s.ended)
 	}
 }
 
 func TestEachWriteHasASnapshot(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")
-	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.converged[0].Snapshot != s.writes[1].Snapshot {
-		t.Errorf("snapshots do not follow writes: %+v", s.writes)
+	expect(t, "writes", writes(s), []string{"create Secret 201", "update ConfigMap 200"})
+	expectEqual(t, "object of the first write", s.writes[0].Name, "made")
+	if first := s.writes[0].Snapshot; first == c.start || first == s.writes[1].Snapshot {
+		t.Errorf("snapshot of the first write: got %s, want neither the initial %s nor the next %s",
+			first, c.start, s.writes[1].Snapshot)
 	}
+	expectEqual(t, "snapshot at convergence", s.converged[0].Snapshot, s.writes[1].Snapshot)
 	// A new process continues from each snapshot.
-	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "follow")), []string{"create Secret 409", "update ConfigMap 200"})
-	expect(t, writes(c.run(t, s.writes[1].Snapshot, nil, "follow")), nil)
+	expect(t, "writes", writes(c.run(t, s.writes[0].Snapshot, nil, "follow")),
+		[]string{"create Secret 409", "update ConfigMap 200"})
+	expect(t, "writes", writes(c.run(t, s.writes[1].Snapshot, nil, "follow")), nil)
 }
 
 func TestAStepContinuesAfterACrash(t *testing.T) {
 	c := given(t)
 	byUser := func(s *transcript) []*protocol.WriteRecord {
-		return slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.By != protocol.WriteRecord_USER })
+		return slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool {
+			return w.By != protocol.WriteRecord_USER
+		})
 	}
 	first := byUser(c.run(t, c.start, nil, "follow"))[0]
 	restarted := c.run(t, first.Snapshot, nil, "follow")
-	if step := restarted.converged[0].Step; step != 1 {
-		t.Errorf("it converged after %d steps, in the middle of one", step)
-	}
-	if next := byUser(restarted)[0]; first.Name != "wanted" || next.Name != "wanted-too" {
-		t.Errorf("%s is followed by %s", first.Name, next.Name)
-	}
+	expectEqual(t, "steps done at convergence", restarted.converged[0].Step, 1)
+	expectEqual(t, "the user's object before the crash", first.Name, "wanted")
+	expectEqual(t, "the user's object after the crash", byUser(restarted)[0].Name, "wanted-too")
 }
 
 func TestRestorePreservesMetadata(t *testing.T) {
@@ -282,11 +365,11 @@ func TestRestorePreservesMetadata(t *testing.T) {
 		before[id] = c.run(t, id, nil, "show").ended.GetOutput()
 	}
 	if slices.Equal(before[s.writes[0].Snapshot], before[s.writes[1].Snapshot]) {
-		t.Error("the two snapshots are identical")
+		t.Errorf("metadata after each of two writes: got %q twice, want a difference", before[s.writes[0].Snapshot])
 	}
 	for range 2 {
 		for id, want := range before {
-			expect(t, c.run(t, id, nil, "show").ended.GetOutput(), want)
+			expect(t, "output", c.run(t, id, nil, "show").ended.GetOutput(), want)
 		}
 	}
 	other := launch(t, "sh", "-c", `exec "$0" --directory `+c.dir) // as in a campaign
@@ -294,7 +377,7 @@ func TestRestorePreservesMetadata(t *testing.T) {
 	defer other.input.Close()
 	other.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
 	for id, want := range before {
-		expect(t, other.run(t, id, nil, "show").ended.GetOutput(), want)
+		expect(t, "output", other.run(t, id, nil, "show").ended.GetOutput(), want)
 	}
 	os.RemoveAll(other.dir)
 }
@@ -309,6 +392,13 @@ func parseFault(t *testing.T, text string) *protocol.Fault {
 	return h
 }
 
+// Triggers at the first write of follow.
+const (
+	createOfSecret = `write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`
+	beforeSecret   = "trigger {moment: BEFORE_WRITE " + createOfSecret + "}"
+	afterSecret    = "trigger {moment: AFTER_WRITE " + createOfSecret + "}"
+)
+
 func TestFaults(t *testing.T) {
 	c := given(t)
 	end := c.run(t, c.start, nil, "follow").converged[0].Snapshot
@@ -317,21 +407,58 @@ func TestFaults(t *testing.T) {
 		id    string
 		want  []string
 	}{
-		{`action: "lost-request" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
-		{`action: "lost-response" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
-		{`action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201"}},
-		{`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
-		{`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
-		{`action: "delayed-watch" group_kind: "/ConfigMap"`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`action: "disconnected-watch" group_kind: "/ConfigMap" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`action: "stale-state" snapshot: "` + c.start + `"`, end, []string{"create Secret 409", "update ConfigMap 409"}},
-		{`action: "downtime" seconds: 604800`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{
+			fault: `action: "lost-request" ` + beforeSecret,
+			id:    c.start,
+			want:  []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "lost-response" ` + afterSecret,
+			id:    c.start,
+			want:  []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "shutdown" ` + afterSecret,
+			id:    c.start,
+			want:  []string{"create Secret 201"},
+		},
+		{
+			fault: `action: "rejected-write" ` + beforeSecret + " code: 403",
+			id:    c.start,
+			want:  []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "rejected-write" ` + beforeSecret + " code: 500 max_rejections: 2",
+			id:    c.start,
+			want:  []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "delayed-watch" group_kind: "/ConfigMap"`,
+			id:    c.start,
+			want:  []string{"create Secret 201", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "disconnected-watch" group_kind: "/ConfigMap" ` + beforeSecret,
+			id:    c.start,
+			want:  []string{"create Secret 201", "update ConfigMap 200"},
+		},
+		{
+			fault: `action: "stale-state" snapshot: "` + c.start + `"`,
+			id:    end,
+			want:  []string{"create Secret 409", "update ConfigMap 409"},
+		},
+		{
+			fault: `action: "downtime" seconds: 604800`,
+			id:    c.start,
+			want:  []string{"create Secret 201", "update ConfigMap 200"},
+		},
 	} {
 		t.Run(test.fault, func(t *testing.T) {
 			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
-			expect(t, writes(s), test.want)
-			if isTerminated := strings.Contains(test.fault, "shutdown"); isTerminated != (s.ended.GetReason() == protocol.Ended_TERMINATED) {
-				t.Errorf("it ended because of %q: %v", s.ended.GetReason(), s.failed.GetMessage())
+			expect(t, "writes", writes(s), test.want)
+			got, want := s.ended.GetReason() == protocol.Ended_TERMINATED, strings.Contains(test.fault, "shutdown")
+			if got != want {
+				t.Errorf("terminated: got %t, want %t\nend: %v\nfailure: %v", got, want, s.ended, s.failed)
 			}
 		})
 	}
@@ -339,14 +466,17 @@ func TestFaults(t *testing.T) {
 
 func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 	c := given(t)
-	for isBusy, second := range map[bool]protocol.WriteRecord_Writer{false: protocol.WriteRecord_CONTROLLER, true: protocol.WriteRecord_CLUSTER} {
+	for isBusy, second := range map[bool]protocol.WriteRecord_Writer{
+		false: protocol.WriteRecord_CONTROLLER,
+		true:  protocol.WriteRecord_CLUSTER,
+	} {
 		fault := &protocol.Fault{}
 		if isBusy {
 			fault.Action = "busy-cluster"
 		}
 		s := c.run(t, c.start, fault, "hurry")
 		if len(s.writes) < 4 || s.writes[1].By != second {
-			t.Errorf("busy %v: it went %+v", isBusy, s.writes)
+			t.Errorf("writes with busy=%t: got %v, want at least 4, the second by %v", isBusy, s.writes, second)
 		}
 	}
 }
@@ -354,18 +484,18 @@ func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 	c := given(t)
 	for _, code := range []int{403, 429, 500} {
-		s := c.run(t, c.start, parseFault(t, fmt.Sprintf(`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: %d max_rejections: 1000`, code)), "follow")
+		fault := fmt.Sprintf(`action: "rejected-write" %s code: %d max_rejections: 1000`, beforeSecret, code)
+		s := c.run(t, c.start, parseFault(t, fault), "follow")
 		got := writes(s)
-		if !s.ended.GetFaultFired() || len(got) < 4 {
-			t.Fatalf("%d: %+v after %q", code, s.ended, got)
+		expectFired(t, fmt.Sprint("the rejection with ", code), s, true)
+		if len(got) < 4 {
+			t.Fatalf("writes with the code %d: got %q, want at least 4", code, got)
 		}
 		refused, after := got[:len(got)-2], got[len(got)-2:]
 		for _, one := range refused {
-			if one != fmt.Sprint("create Secret ", code) {
-				t.Errorf("%d: %q", code, got)
-			}
+			expectEqual(t, "rejected write", one, fmt.Sprint("create Secret ", code))
 		}
-		expect(t, after, []string{"create Secret 201", "update ConfigMap 200"})
+		expect(t, "last writes", after, []string{"create Secret 201", "update ConfigMap 200"})
 	}
 }
 
@@ -373,71 +503,82 @@ const updateOfTask = `write {verb: "update" kind: "ConfigMap" namespace: "defaul
 
 func TestAConflictComesWithAWatchEvent(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, parseFault(t, "action: 'conflict' trigger {moment: BEFORE_WRITE "+updateOfTask+"}"), "follow")
+	fault := parseFault(t, "action: 'conflict' trigger {moment: BEFORE_WRITE "+updateOfTask+"}")
+	s := c.run(t, c.start, fault, "follow")
 	// This controller does not retry after a conflict.
-	expect(t, writes(s)[:4], []string{"create Secret 201", "update ConfigMap 409", "create Secret 409", "update ConfigMap 200"})
-	if s.writes[0].Conditional || !s.writes[1].Conditional || s.writes[1].Changed {
-		t.Errorf("%+v", s.writes[:2])
-	}
+	expect(t, "writes", writes(s)[:4],
+		[]string{"create Secret 201", "update ConfigMap 409", "create Secret 409", "update ConfigMap 200"})
+	expectEqual(t, "Conditional of the create", s.writes[0].Conditional, false)
+	expectEqual(t, "Conditional of the update", s.writes[1].Conditional, true)
+	expectEqual(t, "Changed of the update", s.writes[1].Changed, false)
 }
 
 func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
 	c := given(t)
 	for fault, verb := range map[string]string{"deleted-child": "delete", "undone-write": "patch"} {
 		for _, isLate := range []bool{false, true} {
-			s := c.run(t, c.start, parseFault(t, fmt.Sprintf("action: %q trigger {moment: AFTER_WRITE %s} at_convergence: %t", fault, updateOfTask, isLate)), "follow")
-			w := s.writes[slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Actor == "another actor" })]
+			text := fmt.Sprintf("action: %q trigger {moment: AFTER_WRITE %s} at_convergence: %t",
+				fault, updateOfTask, isLate)
+			s := c.run(t, c.start, parseFault(t, text), "follow")
+			at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Actor == "another actor" })
+			w := s.writes[at]
 			objects, _ := c.store(t).ObjectsOf(w.Snapshot)
-			if w.Verb != verb || !w.Changed || (w.Ms-s.writes[1].Ms > 1000) != isLate || s.converged[0].Writes < 3 ||
-				find(objects, "/task").GetAnnotations()["secret"] != "" {
-				t.Errorf("%s, late %t: %+v", fault, isLate, w)
-			}
+			name := fmt.Sprintf("%s with at_convergence=%t: ", fault, isLate)
+			expectEqual(t, name+"verb", w.Verb, verb)
+			expectEqual(t, name+"Changed", w.Changed, true)
+			expectEqual(t, name+"more than a second after the update", w.Ms-s.writes[1].Ms > 1000, isLate)
+			expectAtLeast(t, name+"writes before convergence", s.converged[0].Writes, 3)
+			expectEqual(t, name+"annotation", find(objects, "/task").GetAnnotations()["secret"], "")
 		}
 	}
 }
 
 func TestALeaderLosesItsLeaseAndIsRestarted(t *testing.T) {
 	c := given(t)
-	if s := finished(t, c.run(t, c.start, parseFault(t, "action: 'lost-lease' trigger {moment: AFTER_CONVERGENCE}"), "electing")); !s.ended.FaultFired || s.ended.Restarts == 0 {
-		t.Errorf("%+v", s.ended)
-	}
+	fault := parseFault(t, "action: 'lost-lease' trigger {moment: AFTER_CONVERGENCE}")
+	s := finished(t, c.run(t, c.start, fault, "electing"))
+	expectFired(t, "the lost lease", s, true)
+	expectAtLeast(t, "restarts", s.ended.Restarts, 1)
 }
 
 func TestWorkloadSteps(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")
-	users := slices.DeleteFunc(s.writes, func(d *protocol.WriteRecord) bool { return d.By != protocol.WriteRecord_USER })
-	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" || s.converged[2].Step != 2 {
-		t.Fatalf("the user did %+v", users)
+	users := slices.DeleteFunc(s.writes, func(d *protocol.WriteRecord) bool {
+		return d.By != protocol.WriteRecord_USER
+	})
+	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" {
+		t.Fatalf("the user's writes: got %v, want 3, from an apply to a delete", users)
 	}
+	expectEqual(t, "steps done at the third convergence point", s.converged[2].Step, 2)
 	// A step counts as done only after its last object is applied.
 	for i, made := range []int32{0, 1, 2} {
 		if w := c.load(t, users[i].Snapshot); w.StepsDone != made {
-			t.Errorf("after %s %s, %d steps are done", users[i].Verb, users[i].Name, w.StepsDone)
+			t.Errorf("steps done after %s %s: got %d, want %d", users[i].Verb, users[i].Name, w.StepsDone, made)
 		}
 	}
-	if first := c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 1}, "follow").writes[0]; first.By != protocol.WriteRecord_USER || first.Name != "wanted" {
-		t.Errorf("first came %+v", first)
-	}
+	first := c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 1}, "follow").writes[0]
+	expectEqual(t, "first writer with an early step", first.By, protocol.WriteRecord_USER)
+	expectEqual(t, "first object with an early step", first.Name, "wanted")
 }
 
 func TestExecIsStubbedAndRecorded(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "command")
-	expect(t, writes(s), []string{"exec Pod 200", "exec Pod 200"})
+	expect(t, "writes", writes(s), []string{"exec Pod 200", "exec Pod 200"})
 	if len(s.ended.GetOutput()) != 2 {
-		t.Errorf("the controller said %q", s.ended.GetOutput())
+		t.Errorf("output: got %q, want 2 lines", s.ended.GetOutput())
 	}
 	for _, line := range s.ended.GetOutput() {
-		if !strings.Contains(line, "hello") || !strings.Contains(line, "greet") || !strings.Contains(line, "exit code 3") {
-			t.Errorf("the controller heard %s", line)
+		for _, part := range []string{"hello", "greet", "exit code 3"} {
+			expectContains(t, "result of the command", line, part)
 		}
 	}
 	var execs []string
 	for _, e := range c.load(t, s.ended.Snapshot).Execs {
 		execs = append(execs, e.Pod+": "+e.Command)
 	}
-	expect(t, execs, []string{"default/worker: greet you", "default/worker: greet you"})
+	expect(t, "recorded commands", execs, []string{"default/worker: greet you", "default/worker: greet you"})
 }
 
 func (c *client) store(t *testing.T) *snapshot.Store {
@@ -463,16 +604,14 @@ func TestSnapshotsIncludeExternalState(t *testing.T) {
 	dependency := filepath.Join(c.dir, "outside")
 	s := c.run(t, c.start, nil, "sh", "-c", "echo second > "+dependency+"; BE_CONTROLLER=follow exec "+os.Args[0])
 	if len(s.writes) == 0 || s.writes[0].By != protocol.WriteRecord_EXTERNAL {
-		t.Fatalf("it did %+v, and said %q", s.writes, s.ended.GetOutput())
+		t.Fatalf("writes: got %v, want an external one first\noutput: %q", s.writes, s.ended.GetOutput())
 	}
 	c.run(t, c.start, nil, "show")
-	if text, _ := os.ReadFile(dependency); string(text) != "first" {
-		t.Errorf("it was not put back: %s", text)
-	}
+	text, _ := os.ReadFile(dependency)
+	expectEqual(t, "state from the initial snapshot", string(text), "first")
 	c.run(t, s.writes[0].Snapshot, nil, "show")
-	if text, _ := os.ReadFile(dependency); string(text) != "second\n" {
-		t.Errorf("it was not put back: %s", text)
-	}
+	text, _ = os.ReadFile(dependency)
+	expectEqual(t, "state from the snapshot of the write", string(text), "second\n")
 }
 
 func TestSnapshotBetweenDependencyRequests(t *testing.T) {
@@ -485,15 +624,16 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		DependencyDump:    new("echo >> " + notes + ".dumps; cat " + notes),
 		DependencyRestore: new("cat > " + notes),
 	}})
-	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
+	script := "exec 4<>/dev/tcp/127.0.0.1/5433; " +
+		"for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
 	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
-	if len(s.writes) != 2 || s.writes[0].By != protocol.WriteRecord_EXTERNAL || s.writes[1].By != protocol.WriteRecord_EXTERNAL {
-		t.Fatalf("it did %+v, and ended %+v", s.writes, s.ended)
+	const external = protocol.WriteRecord_EXTERNAL
+	if len(s.writes) != 2 || s.writes[0].By != external || s.writes[1].By != external {
+		t.Fatalf("writes: got %v, want two external ones\nend: %v", s.writes, s.ended)
 	}
 	c.run(t, s.writes[0].Snapshot, nil, "true")
-	if text, _ := os.ReadFile(notes); string(text) != "begun\n" {
-		t.Errorf("a stop between the two leaves %q", text)
-	}
+	text, _ := os.ReadFile(notes)
+	expectEqual(t, "state between the two requests", string(text), "begun\n")
 
 	t.Run("skipped dumps lose no change", func(t *testing.T) {
 		changes := func(script string) int {
@@ -504,25 +644,24 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		c.longestWaitMs = []int64{10000}
 		os.Remove(notes + ".dumps")
 		changes("true")
-		if dumps, _ := os.ReadFile(notes + ".dumps"); len(dumps) > 10 {
-			t.Errorf("an unused dependency was dumped %d times", len(dumps))
-		}
-		if changes(connect+twice(send)) != 2 {
-			t.Error("a change over TCP was missed")
-		}
-		if changes("sleep 5; echo 0 >> "+notes) != 1 {
-			t.Error("a change through a file was missed")
-		}
+		dumps, _ := os.ReadFile(notes + ".dumps")
+		expectAtMost(t, "dumps of an unused dependency", len(dumps), 10)
+		expectEqual(t, "changes over TCP", changes(connect+twice(send)), 2)
+		expectEqual(t, "changes through a file", changes("sleep 5; echo 0 >> "+notes), 1)
 		c.longestWaitMs = nil
-		if s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity"); len(s.writes) != 2 || len(s.ended.LongestWaitMs) != 0 {
-			t.Error("changes through a file must prevent the shortcut:", s.writes, s.ended)
+		s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity")
+		expectEqual(t, "changes through a file without the shortcut", len(s.writes), 2)
+		if got := s.ended.LongestWaitMs; len(got) != 0 {
+			t.Errorf("LongestWaitMs after changes through a file: got %v, want none", got)
 		}
 	})
 }
 
 func TestEachRunGivesTheDependencyEmptyDirectories(t *testing.T) {
 	c := reused(t)
-	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Dependency: new(`mkdir ~/a "$STUB_DIR/a" "$TMPDIR/a" && exec sleep infinity`)}})
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Dependency: new(`mkdir ~/a "$STUB_DIR/a" "$TMPDIR/a" && exec sleep infinity`),
+	}})
 	for range 2 {
 		finished(t, c.run(t, c.start, nil, "follow"))
 	}
@@ -533,12 +672,12 @@ func TestInvariants(t *testing.T) {
 	s := c.run(t, c.start, nil, "follow")
 	for _, w := range s.writes {
 		if len(w.Violations) != 1 || w.Violations[0].Object != "Secret/default/made" {
-			t.Errorf("%+v", w)
+			t.Errorf("violations after %s %s: got %v, want one by Secret/default/made", w.Verb, w.Name, w.Violations)
 		}
 	}
 	for step, want := range []int{1, 2, 1} {
 		if got := s.converged[step].Violations; len(got) != want {
-			t.Errorf("after step %d: %+v", step, got)
+			t.Errorf("violations after step %d: got %v, want %d", step, got, want)
 		}
 	}
 }
@@ -546,57 +685,61 @@ func TestInvariants(t *testing.T) {
 func TestPollingControllerSeesTheLastClusterWrite(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "poll")
-	expect(t, writes(s), []string{"create Pod 201", "create Secret 201"})
+	expect(t, "writes", writes(s), []string{"create Pod 201", "create Secret 201"})
 }
 
 // The handshake must complete even if the watch is delayed.
 func TestAWatchMayBeAWebSocket(t *testing.T) {
 	c := given(t)
 	const script = `exec 3<>/dev/tcp/127.0.0.1/16443
-printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 'Host: 127.0.0.1' 'Origin: http://127.0.0.1' \
-  'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
+printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' \
+  'Host: 127.0.0.1' 'Origin: http://127.0.0.1' 'Upgrade: websocket' 'Connection: Upgrade' \
+  'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
 head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep infinity`
 	for _, fault := range []*protocol.Fault{nil, {Action: "delayed-watch", GroupKind: "/ConfigMap"}} {
 		s := c.run(t, c.start, fault, "bash", "-c", script)
-		expect(t, s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
+		expect(t, "output", s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
 	}
 }
 
 func TestInClusterConfiguration(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
-	expect(t, s.ended.GetOutput(), []string{"v1.34.3"})
-	if _, err := os.Stat(kubelet.ServiceAccountDir); err == nil {
-		t.Error("its files are there for others too")
-	}
+	expect(t, "output", s.ended.GetOutput(), []string{"v1.34.3"})
+	expectNoFile(t, kubelet.ServiceAccountDir)
 }
 
 func TestTheAPIHasItsClusterName(t *testing.T) {
 	c := given(t)
-	const curl = `cd ` + kubelet.ServiceAccountDir + `; curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
+	const curl = `cd ` + kubelet.ServiceAccountDir + `; ` +
+		`curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
 	for _, name := range []string{"kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes"} {
-		expect(t, c.run(t, c.start, nil, "sh", "-c", curl, name).ended.GetOutput(), []string{"200"})
+		expect(t, "response from "+name, c.run(t, c.start, nil, "sh", "-c", curl, name).ended.GetOutput(),
+			[]string{"200"})
 	}
 	// A controller that does not use the name may have its port.
-	expect(t, c.run(t, c.start, nil, "/usr/bin/python3", "-c", "import socket; print(socket.create_server(('', 443)).getsockname()[1])").ended.GetOutput()[:1], []string{"443"})
+	const listen = "import socket; print(socket.create_server(('', 443)).getsockname()[1])"
+	s := c.run(t, c.start, nil, "/usr/bin/python3", "-c", listen)
+	expect(t, "bound port", s.ended.GetOutput()[:1], []string{"443"})
 }
 
 func TestListensOnlyOnLoopback(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
 	if len(s.ended.GetOutput()) == 0 {
-		t.Error("nothing listens at all")
+		t.Error("listening sockets: got none, want at least one")
 	}
 	for _, line := range s.ended.GetOutput() {
 		if address := strings.Fields(line)[1]; address[6:9] != "7F:" {
-			t.Errorf("something listens on %s", address)
+			t.Errorf("listening address: got %s, want one in 127.0.0.0/8", address)
 		}
 	}
 }
 
 // withoutNamespaces simulates a machine that denies namespaces to unprivileged users.
 var withoutNamespaces = []string{
-	"unshare", "--user", "--map-root-user", "sh", "-c", `echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"`, "sh",
+	"unshare", "--user", "--map-root-user", "sh", "-c",
+	`echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"`, "sh",
 }
 
 func TestCleansUpOnEveryExit(t *testing.T) {
@@ -606,22 +749,33 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 		by  []string
 		end func(*client)
 	}{
-		"killed": {nil, kill}, "left": {nil, closeInput}, "killed, without namespaces": {withoutNamespaces, kill}, "left, without namespaces": {withoutNamespaces, closeInput},
+		"killed":                     {end: kill},
+		"left":                       {end: closeInput},
+		"killed, without namespaces": {by: withoutNamespaces, end: kill},
+		"left, without namespaces":   {by: withoutNamespaces, end: closeInput},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := launch(t, test.by...)
 			defer os.RemoveAll(c.dir)
 			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
-			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Dependency: new("sleep infinity")}})
+			c.open(t, &protocol.OpenRequest{
+				AllowHostNetwork: true,
+				Campaign:         &protocol.Campaign{Dependency: new("sleep infinity")},
+			})
 			mark := "MARK=" + filepath.Base(c.dir)
-			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do : >/dev/null; done"}, TimeoutMs: 60000,
-				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})
+			const script = "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do : >/dev/null; done"
+			c.send(t, &protocol.RunRequest{
+				Snapshot:    c.start,
+				Command:     []string{"sh", "-c", script},
+				TimeoutMs:   60000,
+				Environment: map[string]string{"MARK": filepath.Base(c.dir)},
+			})
 			await(t, "the controller to run", func() bool { return marked(mark) >= 3 })
 			test.end(c)
 			c.process.Wait()
 			await(t, "all to end", func() bool { return marked(mark) == 0 })
-			if _, err := os.Stat(c.dir); err == nil && strings.HasPrefix(name, "left") {
-				t.Error("the snapshot directory still exists")
+			if strings.HasPrefix(name, "left") {
+				expectNoFile(t, c.dir)
 			}
 		})
 	}
@@ -635,7 +789,7 @@ func await(t *testing.T, what string, isSo func() bool) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Fatal("waited in vain for ", what)
+	t.Fatal("timed out waiting for", what)
 }
 
 // marked counts the processes with this in their environment.

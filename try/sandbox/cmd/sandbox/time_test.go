@@ -22,13 +22,18 @@ import (
 type script struct{ client rest.Interface }
 
 func (s script) apply(path, format string, arguments ...any) {
-	s.client.Patch(types.ApplyPatchType).AbsPath(path).Param("fieldManager", "test").Body(fmt.Appendf(nil, format, arguments...)).Do(context.Background())
+	s.client.Patch(types.ApplyPatchType).AbsPath(path).Param("fieldManager", "test").
+		Body(fmt.Appendf(nil, format, arguments...)).Do(context.Background())
 }
 
 const configMaps = "/api/v1/namespaces/default/configmaps/"
 
 func (s script) set(name string, value any) {
-	s.apply(configMaps+name, `{apiVersion: v1, kind: ConfigMap, metadata: {name: %s}, data: {value: "%v"}}`, name, value)
+	s.apply(configMaps+name, `
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: %s}
+data: {value: "%v"}`, name, value)
 }
 
 func (s script) get(name string) string {
@@ -37,7 +42,10 @@ func (s script) get(name string) string {
 }
 
 func (s script) finalize(finalizers string) {
-	s.apply(configMaps+"task", "{apiVersion: v1, kind: ConfigMap, metadata: {name: task, finalizers: [%s]}}", finalizers)
+	s.apply(configMaps+"task", `
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: task, finalizers: [%s]}`, finalizers)
 }
 
 // countsMax is enough for a counter to pass for periodic for more than a horizon.
@@ -69,8 +77,13 @@ var scripts = map[string]func(script){
 		s.set("a", 2)
 	},
 	"job": func(s script) {
-		s.apply("/apis/batch/v1/namespaces/default/jobs/a", `{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {ttlSecondsAfterFinished: 100,
-			template: {spec: {restartPolicy: Never, containers: [{name: a, image: b}]}}}}`)
+		s.apply("/apis/batch/v1/namespaces/default/jobs/a", `
+apiVersion: batch/v1
+kind: Job
+metadata: {name: a}
+spec:
+  ttlSecondsAfterFinished: 100
+  template: {spec: {restartPolicy: Never, containers: [{name: a, image: b}]}}`)
 	},
 	"lingers": func(s script) {
 		signal.Ignore(syscall.SIGTERM)
@@ -80,10 +93,15 @@ var scripts = map[string]func(script){
 		}
 	},
 	"strict-leader": func(s script) {
+		const lease = `
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: leader}
+spec: {holderIdentity: a, leaseDurationSeconds: 90, renewTime: %q}`
 		for renewed := time.Now(); time.Since(renewed) < 40*time.Second; time.Sleep(2 * time.Second) {
 			renewed = time.Now()
-			s.apply("/apis/coordination.k8s.io/v1/namespaces/default/leases/leader", `{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader},
-				spec: {holderIdentity: a, leaseDurationSeconds: 90, renewTime: %q}}`, renewed.UTC().Format("2006-01-02T15:04:05.000000Z"))
+			s.apply("/apis/coordination.k8s.io/v1/namespaces/default/leases/leader", lease,
+				renewed.UTC().Format("2006-01-02T15:04:05.000000Z"))
 		}
 		os.Exit(1)
 	},
@@ -106,30 +124,37 @@ func timed(_ context.Context, _ *rest.Config, client clients.Interface) error {
 // finished checks that a run has completed the workload.
 func finished(t *testing.T, s *transcript) *transcript {
 	t.Helper()
-	if s.ended.GetReason() != protocol.Ended_FINISHED || s.ended.Observations.BlockedStep != nil || len(unmetIn(s.ended)) > 0 {
-		t.Fatalf("%v %v", s.ended, s.failed)
+	if got := s.ended.GetReason(); got != protocol.Ended_FINISHED {
+		t.Fatalf("reason for the end: got %v, want FINISHED\nend: %v\nfailure: %v", got, s.ended, s.failed)
+	}
+	if got := s.ended.Observations.BlockedStep; got != nil {
+		t.Fatalf("blocked step: got %v, want none\nend: %v", got, s.ended)
+	}
+	if got := unmetIn(s.ended); len(got) > 0 {
+		t.Fatalf("unmet expectations: got %q, want none\nend: %v", got, s.ended)
 	}
 	return s
 }
 
 func TestLongTimersFireBeforeTheNextStep(t *testing.T) {
 	c := given(t)
-	if first := finished(t, c.run(t, c.start, nil, "timed", "late")).converged[0]; first.Writes != 2 || first.DelayMs/60000 != 35 {
-		t.Error(first)
-	}
+	first := finished(t, c.run(t, c.start, nil, "timed", "late")).converged[0]
+	expectEqual(t, "writes before convergence", first.Writes, 2)
+	expectEqual(t, "minutes until convergence", first.DelayMs/60000, 35)
 }
 
 func TestAHeartbeatConverges(t *testing.T) {
 	c := given(t)
 	s := finished(t, c.run(t, c.start, nil, "timed", "heartbeat"))
 	for _, point := range s.converged {
-		if len(point.Periodic) != 1 || !slices.Equal(point.Periodic[0].Paths, []string{"data.value"}) || point.DelayMs > 1000 {
-			t.Error(point)
+		if len(point.Periodic) != 1 || !slices.Equal(point.Periodic[0].Paths, []string{"data.value"}) {
+			t.Errorf("periodic writes after step %d: got %v, want one of data.value", point.Step, point.Periodic)
 		}
+		expectAtMost(t, "ms until convergence", point.DelayMs, 1000)
 	}
-	if len(s.writes) > 150 || s.writes[1].Periodic || !s.writes[5].Periodic {
-		t.Error(len(s.writes), s.writes[:6])
-	}
+	expectAtMost(t, "writes", len(s.writes), 150)
+	expectEqual(t, "Periodic of the second write", s.writes[1].Periodic, false)
+	expectEqual(t, "Periodic of the sixth write", s.writes[5].Periodic, true)
 }
 
 func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
@@ -137,7 +162,8 @@ func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
 	for _, c.hasWorkLeft = range []bool{true, false} {
 		first := finished(t, c.run(t, c.start, nil, "timed", "counts")).converged[0]
 		if hasReachedLimit := first.Writes == countsMax; hasReachedLimit != c.hasWorkLeft {
-			t.Errorf("with the answer %t: %v", c.hasWorkLeft, first)
+			t.Errorf("the counter has reached %d: got %t, want %t like the answer: %v",
+				countsMax, hasReachedLimit, c.hasWorkLeft, first)
 		}
 	}
 }
@@ -145,19 +171,24 @@ func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
 func TestOnlyACrashLoopEndsARun(t *testing.T) {
 	c := given(t)
 	s := finished(t, c.run(t, c.start, nil, "timed", "exits-once"))
-	if s.ended.Restarts != 1 || s.writes[1].Ms < 10000 || s.converged[0].DelayMs > 5000 {
-		t.Error(s.writes, s.converged, s.ended)
-	}
-	if end := c.run(t, c.start, nil, "bash", "-c", hello+"exit 3").ended; end.GetReason() != protocol.Ended_EXITED || end.Code != 3 || end.Restarts != 4 {
-		t.Error(end)
-	}
+	expectEqual(t, "restarts after one exit", s.ended.Restarts, 1)
+	expectAtLeast(t, "time of the write after the restart in ms", s.writes[1].Ms, 10000)
+	expectAtMost(t, "ms until convergence", s.converged[0].DelayMs, 5000)
+
+	loop := c.run(t, c.start, nil, "bash", "-c", hello+"exit 3")
+	expectReason(t, loop, protocol.Ended_EXITED)
+	expectEqual(t, "exit code of a crash loop", loop.ended.GetCode(), 3)
+	expectEqual(t, "restarts of a crash loop", loop.ended.GetRestarts(), 4)
 }
 
 func TestTerminationHasAGracePeriod(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "apply" kind: "ConfigMap" namespace: "*" name: "a" occurrence: 1}}`), "timed", "lingers")
-	if s.ended.GetReason() != protocol.Ended_TERMINATED || len(s.writes) != 2 {
-		t.Error(s.writes, s.ended)
+	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE
+		write {verb: "apply" kind: "ConfigMap" namespace: "*" name: "a" occurrence: 1}}`)
+	s := c.run(t, c.start, fault, "timed", "lingers")
+	expectReason(t, s, protocol.Ended_TERMINATED)
+	if len(s.writes) != 2 {
+		t.Errorf("writes: got %v, want 2", s.writes)
 	}
 }
 
@@ -165,11 +196,13 @@ func TestAProcessThatNeverBlocksIsKilledAfterSIGTERM(t *testing.T) {
 	c, s := given(t), &transcript{}
 	const script = `trap 'while :; do : >/dev/null; done' TERM; exec 3<>/dev/tcp/127.0.0.1/16443
 printf 'DELETE /api/v1/namespaces/default/configmaps/task HTTP/1.0\r\n\r\n' >&3; sleep infinity & wait`
-	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}}`)
-	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"bash", "-c", script}, Fault: fault, TimeoutMs: 3000})
-	if c.receive(t, s, "ended"); s.ended.GetReason() != protocol.Ended_TERMINATED {
-		t.Error(s.ended, s.failed)
-	}
+	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE
+		write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}}`)
+	c.send(t, &protocol.RunRequest{
+		Snapshot: c.start, Command: []string{"bash", "-c", script}, Fault: fault, TimeoutMs: 3000,
+	})
+	c.receive(t, s, "ended")
+	expectReason(t, s, protocol.Ended_TERMINATED)
 }
 
 func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
@@ -183,12 +216,14 @@ func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
 	}})
 	s := finished(t, c.run(t, c.start, nil, "timed", "job"))
 	if delay := s.converged[0].DelayMs; delay < 99000 || delay > 105000 {
-		t.Errorf("the Job must expire after 100 s: %v", s.converged[0])
+		t.Errorf("time until the Job expires: got %d ms, want 99000 to 105000", delay)
 	}
 	before := c.load(t, c.start).External
-	at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return c.load(t, w.Snapshot).External != before })
+	at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool {
+		return c.load(t, w.Snapshot).External != before
+	})
 	if at < 0 || s.writes[at].Kind != "Pod" || s.writes[at].Subresource != "status" {
-		t.Errorf("the effect is in write %d of %v", at, s.writes)
+		t.Errorf("write with the Job's effect: got index %d of %v, want that of a Pod's status", at, s.writes)
 	}
 }
 
@@ -196,52 +231,71 @@ func TestTheClusterWaitsForANewLeader(t *testing.T) {
 	c := given(t)
 	locked := finished(t, c.run(t, c.start, nil, "electing")).writes[1]
 	busy := c.run(t, locked.Snapshot, nil, "hurry").writes[0]
-	if !locked.Election || locked.ClusterPending || !busy.ClusterPending || len(c.load(t, busy.Snapshot).Locks) != 1 {
-		t.Fatal(locked, busy)
+	expectEqual(t, "Election of the write of the lock", locked.Election, true)
+	expectEqual(t, "ClusterPending after the lock", locked.ClusterPending, false)
+	expectEqual(t, "ClusterPending after a new Pod", busy.ClusterPending, true)
+	expectEqual(t, "locks in the snapshot", len(c.load(t, busy.Snapshot).Locks), 1)
+	if t.Failed() {
+		return
 	}
+
 	s := finished(t, c.run(t, busy.Snapshot, nil, "electing"))
-	if !s.writes[1].Election || s.writes[1].Ms < 15000 || s.writes[2].Kind != "Secret" || s.converged[0].DelayMs > 10000 {
-		t.Error(s.writes, s.converged)
-	}
-	if lease := s.converged[0].LeaseMs; lease != 15000 {
-		t.Errorf("got a lease of %d ms", lease)
-	}
+	expectEqual(t, "Election of the second write", s.writes[1].Election, true)
+	expectAtLeast(t, "time of the election in ms", s.writes[1].Ms, 15000)
+	expectEqual(t, "kind of the write after the election", s.writes[2].Kind, "Secret")
+	expectAtMost(t, "ms until convergence", s.converged[0].DelayMs, 10000)
+	expectEqual(t, "duration of the lease in ms", s.converged[0].LeaseMs, 15000)
+
 	s = finished(t, c.run(t, busy.Snapshot, parseFault(t, "action: 'downtime' seconds: 600"), "follow"))
-	if own := s.writes[s.converged[0].Writes-1]; s.writes[0].By != protocol.WriteRecord_CLUSTER || own.Ms < 600000 {
-		t.Error(s.writes)
-	}
+	expectEqual(t, "first writer during downtime", s.writes[0].By, protocol.WriteRecord_CLUSTER)
+	expectAtLeast(t, "time of the last write before convergence in ms", s.writes[s.converged[0].Writes-1].Ms, 600000)
 }
 
 func TestJumpsDoNotDeposeALeader(t *testing.T) {
 	c, second := given(t), parseFault(t, "action: 'second-process'")
-	for want, s := range map[int]*transcript{4: c.run(t, c.start, second, "electing"), 0: c.run(t, c.start, nil, "timed", "strict-leader")} {
+	for want, s := range map[int]*transcript{
+		4: c.run(t, c.start, second, "electing"),
+		0: c.run(t, c.start, nil, "timed", "strict-leader"),
+	} {
 		const steps, elections = 3, 1
-		if finished(t, s); s.ended.Restarts > 0 || len(s.writes) != want+steps+elections {
-			t.Error(s.writes, s.ended)
+		expectEqual(t, "restarts", finished(t, s).ended.Restarts, 0)
+		if len(s.writes) != want+steps+elections {
+			t.Errorf("writes: got %d, want %d: %v", len(s.writes), want+steps+elections, s.writes)
 		}
 	}
-	if c.run(t, c.start, second, "follow").ended.FaultFired {
-		t.Error("a controller without leader election ran twice")
-	}
+	expectFired(t, "a second process without leader election", c.run(t, c.start, second, "follow"), false)
 }
 
 func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
 	c := given(t)
-	s := finished(t, c.run(t, c.start, parseFault(t, "action: 'early-step' trigger {moment: AFTER_CONVERGENCE during: 'disconnected-watch'} steps: 2"), "follow"))
-	if len(s.converged) != 2 || s.converged[1].Step != 2 || !s.ended.FaultFired {
-		t.Error(s.converged, s.ended)
+	fault := parseFault(t, `action: 'early-step' steps: 2
+		trigger {moment: AFTER_CONVERGENCE during: 'disconnected-watch'}`)
+	s := finished(t, c.run(t, c.start, fault, "follow"))
+	expectFired(t, "the missed steps", s, true)
+	if len(s.converged) != 2 || s.converged[1].Step != 2 {
+		t.Errorf("convergence points: got %v, want two, the second after step 2", s.converged)
 	}
 }
 
 func TestRecreationWaitsForFinalizers(t *testing.T) {
 	c, file := reused(t), write(t, "task.yaml", task)
-	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{file}, Steps: []*protocol.Step{{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}}, {Action: &protocol.Step_Apply{Apply: file}}}}})
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Apply: []string{file},
+		Steps: []*protocol.Step{
+			{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}},
+			{Action: &protocol.Step_Apply{Apply: file}},
+		},
+	}})
 	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
-	if len(stuck.converged) != 2 || !strings.Contains(stuck.ended.GetObservations().GetBlockedStep().GetError(), "still terminating") {
-		t.Fatal(stuck.converged, stuck.ended, stuck.failed)
+	if len(stuck.converged) != 2 {
+		t.Fatalf("convergence points: got %v, want 2\nend: %v\nfailure: %v", stuck.converged, stuck.ended, stuck.failed)
 	}
-	s := finished(t, c.run(t, stuck.converged[0].Snapshot, parseFault(t, "action: 'early-step' steps: 2"), "timed", "finalizes"))
-	if created := s.writes[len(s.writes)-2]; len(s.converged) != 1 || created.Code != 201 || !s.ended.FaultFired {
-		t.Error(s.writes, s.converged)
-	}
+	blocked := stuck.ended.GetObservations().GetBlockedStep()
+	expectContains(t, "error of the blocked step", blocked.GetError(), "still terminating")
+
+	fault := parseFault(t, "action: 'early-step' steps: 2")
+	s := finished(t, c.run(t, stuck.converged[0].Snapshot, fault, "timed", "finalizes"))
+	expectFired(t, "the early steps", s, true)
+	expectEqual(t, "convergence points with early steps", len(s.converged), 1)
+	expectEqual(t, "code of the recreation", s.writes[len(s.writes)-2].Code, 201)
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
-	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -34,7 +33,7 @@ import (
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	serveWebhooks(filepath.Join(os.TempDir(), kubelet.WebhookCertDir))
 	if name := os.Getenv("FIRST_SECRET"); name != "" {
-		client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+		createSecret(ctx, client, name)
 	}
 	return follow(ctx, config, client)
 }
@@ -66,8 +65,11 @@ func issuing(ctx context.Context, config *rest.Config, client clients.Interface)
 	}
 	serveWebhooks(ownCertificateDir)
 	time.Sleep(3 * time.Second)
-	patch := fmt.Sprintf(`[{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": %q}]`, base64.StdEncoding.EncodeToString(secret.Data["ca.crt"]))
-	if _, err := client.AdmissionregistrationV1().MutatingWebhookConfigurations().Patch(ctx, "hooks", types.JSONPatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+	patch := fmt.Sprintf(`[{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": %q}]`,
+		base64.StdEncoding.EncodeToString(secret.Data["ca.crt"]))
+	_, err = client.AdmissionregistrationV1().MutatingWebhookConfigurations().
+		Patch(ctx, "hooks", types.JSONPatchType, []byte(patch), metav1.PatchOptions{})
+	if err != nil {
 		return err
 	}
 	return follow(ctx, config, client)
@@ -78,20 +80,28 @@ func serveWebhooks(dir string) {
 		var review admissionv1.AdmissionReview
 		json.NewDecoder(r.Body).Decode(&review)
 		patch := admissionv1.PatchTypeJSONPatch
+		const addLabels = `[{"op": "add", "path": "/metadata/labels", "value": {"hooked": "yes", "review": %q}}]`
 		review.Response = &admissionv1.AdmissionResponse{
-			UID: review.Request.UID, Allowed: true, PatchType: &patch, Patch: fmt.Appendf(nil, `[{"op": "add", "path": "/metadata/labels", "value": {"hooked": "yes", "review": %q}}]`, review.Request.UID),
+			UID:       review.Request.UID,
+			Allowed:   true,
+			PatchType: &patch,
+			Patch:     fmt.Appendf(nil, addLabels, review.Request.UID),
 		}
 		json.NewEncoder(w).Encode(review)
 	})
 	http.HandleFunc("/convert", func(w http.ResponseWriter, r *http.Request) {
 		var review apiextensionsv1.ConversionReview
 		json.NewDecoder(r.Body).Decode(&review)
-		review.Response = &apiextensionsv1.ConversionResponse{UID: review.Request.UID, Result: metav1.Status{Status: metav1.StatusSuccess}}
+		review.Response = &apiextensionsv1.ConversionResponse{
+			UID:    review.Request.UID,
+			Result: metav1.Status{Status: metav1.StatusSuccess},
+		}
 		for _, object := range review.Request.Objects {
 			converted := &unstructured.Unstructured{}
 			converted.UnmarshalJSON(object.Raw)
 			converted.SetAPIVersion(review.Request.DesiredAPIVersion)
-			review.Response.ConvertedObjects = append(review.Response.ConvertedObjects, runtime.RawExtension{Object: converted})
+			review.Response.ConvertedObjects = append(review.Response.ConvertedObjects,
+				runtime.RawExtension{Object: converted})
 		}
 		json.NewEncoder(w).Encode(review)
 	})
@@ -111,7 +121,9 @@ spec:
   - {name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}
   conversion:
     strategy: Webhook
-    webhook: {conversionReviewVersions: [v1], clientConfig: {service: {name: webhook-service, namespace: system, path: /convert}}}
+    webhook:
+      conversionReviewVersions: [v1]
+      clientConfig: {service: {name: webhook-service, namespace: system, path: /convert}}
 `
 
 const hooks = `
@@ -141,13 +153,14 @@ metadata: {name: plan}
 // openHooked opens a sandbox with objects that need webhooks, and returns the stored objects.
 func openHooked(t *testing.T, c *client, given ...string) []*unstructured.Unstructured {
 	t.Helper()
-	q := &protocol.OpenRequest{Environment: map[string]string{controllerVariable: "hooked", "FIRST_SECRET": "webhook-token"}, Campaign: &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{os.Args[0]}}}}}
+	q := &protocol.OpenRequest{
+		Environment: map[string]string{controllerVariable: "hooked", "FIRST_SECRET": "webhook-token"},
+		Campaign:    &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{os.Args[0]}}}},
+	}
 	for i, text := range given {
 		q.Campaign.Apply = append(q.Campaign.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
 	}
-	if account := c.open(t, q).ServiceAccount; account != "system/operator" {
-		t.Errorf("the controller runs as %q", account)
-	}
+	expectEqual(t, "service account", c.open(t, q).ServiceAccount, "system/operator")
 	objects, err := c.store(t).ObjectsOf(c.start)
 	if err != nil {
 		t.Fatal(err)
@@ -162,6 +175,13 @@ func find(objects []*unstructured.Unstructured, name string) *unstructured.Unstr
 		}
 	}
 	return &unstructured.Unstructured{}
+}
+
+func expectNoObject(t *testing.T, objects []*unstructured.Unstructured, name string) {
+	t.Helper()
+	if got := find(objects, name); got.GetName() != "" {
+		t.Errorf("object %s: got %v, want none", name, got)
+	}
 }
 
 // permissions identifies the controller's account, and lacks the verb "update" for ConfigMaps.
@@ -181,22 +201,17 @@ subjects: [{kind: ServiceAccount, namespace: system, name: operator}]
 func TestWebhooksAndRBAC(t *testing.T) {
 	c := reused(t)
 	objects := openHooked(t, c, versioned, plan, hooks, task, permissions)
-	if got := find(objects, "/task").GetLabels()["hooked"]; got != "yes" {
-		t.Errorf("the task is %+v", find(objects, "/task"))
-	}
+	expectEqual(t, "the webhook's label on the task", find(objects, "/task").GetLabels()["hooked"], "yes")
 	if task := find(objects, "/task"); task.GetLabels()["review"] == string(task.GetUID()) {
-		t.Errorf("the task and its admission review have the same UID %s", task.GetUID())
+		t.Errorf("UID of the admission review: got the task's own %s, want another", task.GetUID())
 	}
-	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
-		t.Errorf("it is stored as %q", version)
-	}
-	if find(objects, "/webhook-token").GetName() != "" {
-		t.Error("set-up hides a write that the webhooks do not need")
-	}
+	expectEqual(t, "stored version", find(objects, "/plan").GetAPIVersion(), "example.dev/v2")
+	expectNoObject(t, objects, "/webhook-token") // set-up must not hide a write that the webhooks do not need
 	s := c.run(t, c.start, nil, "follow")
 	// The controller retries the denied update indefinitely.
-	expect(t, writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
-	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "follow"))[:2], []string{"create Secret 409", "update ConfigMap 403"})
+	expect(t, "writes", writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
+	expect(t, "writes", writes(c.run(t, s.writes[0].Snapshot, nil, "follow"))[:2],
+		[]string{"create Secret 409", "update ConfigMap 403"})
 }
 
 const issuingBundle = `
@@ -213,32 +228,41 @@ spec:
         - {name: certificate, mountPath: ` + ownCertificateDir + `}
         - {name: certificate, mountPath: /tmp/k8s-webhook-server/serving-certs}
 ---
-{apiVersion: v1, kind: Secret, metadata: {name: serving, namespace: system}}
+apiVersion: v1
+kind: Secret
+metadata: {name: serving, namespace: system}
 `
 
 func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
 	c := launchAlone(t)
-	c.open(t, &protocol.OpenRequest{Environment: map[string]string{controllerVariable: "issuing"}, Bundle: []string{write(t, "bundle.yaml", hooks+"---"+issuingBundle)}, Campaign: &protocol.Campaign{
-		Processes:      []*protocol.Process{{Command: []string{os.Args[0]}}},
-		ServiceAccount: new("none"),
-		Apply:          []string{write(t, "task.yaml", task)},
-	}})
+	c.open(t, &protocol.OpenRequest{
+		Environment: map[string]string{controllerVariable: "issuing"},
+		Bundle:      []string{write(t, "bundle.yaml", hooks+"---"+issuingBundle)},
+		Campaign: &protocol.Campaign{
+			Processes:      []*protocol.Process{{Command: []string{os.Args[0]}}},
+			ServiceAccount: new("none"),
+			Apply:          []string{write(t, "task.yaml", task)},
+		},
+	})
 	objects, _ := c.store(t).ObjectsOf(c.start)
-	if find(objects, "/task").GetLabels()["hooked"] != "yes" || find(objects, "/made").GetName() != "" {
-		t.Errorf("set-up left %v and %v", find(objects, "/task"), find(objects, "/made"))
-	}
+	expectEqual(t, "the webhook's label on the task", find(objects, "/task").GetLabels()["hooked"], "yes")
+	expectNoObject(t, objects, "/made")
 	// The certificate is part of the initial snapshot, and the reconcile is not.
-	expect(t, writes(c.run(t, c.start, nil, "issuing")), []string{"patch MutatingWebhookConfiguration 200", "create Secret 201", "update ConfigMap 200"})
-	if _, err := os.Lstat(filepath.Dir(ownCertificateDir)); err == nil {
-		t.Error("the volume was created on the host")
-	}
+	expect(t, "writes", writes(c.run(t, c.start, nil, "issuing")),
+		[]string{"patch MutatingWebhookConfiguration 200", "create Secret 201", "update ConfigMap 200"})
+	expectNoFile(t, filepath.Dir(ownCertificateDir))
 }
 
 func TestAControllerThatExitsDuringSetUpIsExplained(t *testing.T) {
 	bundle := strings.Replace(issuingBundle, "containers:", "initContainers: [{name: fetch}]\n      containers:", 1)
-	launchAlone(t).refuses(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", hooks+"---"+bundle)}, Campaign: &protocol.Campaign{
-		Processes:      []*protocol.Process{{Command: []string{"sh", "-c", "echo no package; exit 4"}}},
-		ServiceAccount: new("none"),
-		Apply:          []string{write(t, "task.yaml", task)},
-	}}, "exited with code 4; the sandbox does not run its init container fetch, which needs an entry in `images` or `processes`\n  no package")
+	q := &protocol.OpenRequest{
+		Bundle: []string{write(t, "bundle.yaml", hooks+"---"+bundle)},
+		Campaign: &protocol.Campaign{
+			Processes:      []*protocol.Process{{Command: []string{"sh", "-c", "echo no package; exit 4"}}},
+			ServiceAccount: new("none"),
+			Apply:          []string{write(t, "task.yaml", task)},
+		},
+	}
+	launchAlone(t).refuses(t, q, "exited with code 4; the sandbox does not run its init container fetch, "+
+		"which needs an entry in `images` or `processes`\n  no package")
 }
