@@ -24,7 +24,8 @@ type object = unstructured.Unstructured
 
 const (
 	finalizer = "example.dev/held"
-	podSpec   = "{nodeName: a, terminationGracePeriodSeconds: 1, restartPolicy: Never, containers: [{name: a, image: a}]}"
+	podSpec   = `{nodeName: a, terminationGracePeriodSeconds: 1, restartPolicy: Never,
+		containers: [{name: a, image: a}]}`
 )
 
 var templates = map[string]string{
@@ -81,7 +82,12 @@ func take(c cluster, namespace, step string) int {
 		relation, name, _ := strings.Cut(word, "=")
 		owner, blocks := find(c, name), relation == "blocks"
 		o.SetOwnerReferences(append(o.GetOwnerReferences(), metav1.OwnerReference{
-			APIVersion: owner.GetAPIVersion(), Kind: owner.GetKind(), Name: name, UID: owner.GetUID(), BlockOwnerDeletion: &blocks}))
+			APIVersion:         owner.GetAPIVersion(),
+			Kind:               owner.GetKind(),
+			Name:               name,
+			UID:                owner.GetUID(),
+			BlockOwnerDeletion: &blocks,
+		}))
 	}
 	return c.send(action, o)
 }
@@ -146,12 +152,19 @@ type realCluster struct {
 // installCRD defines a PtahSchema that needs no spec.
 func installCRD(t *testing.T, server *apiserver.Server) {
 	crd := &object{}
-	must(0, yaml.Unmarshal([]byte(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
-		metadata: {name: ptahschemas.operator.ptah.run},
-		spec: {group: operator.ptah.run, scope: Namespaced, names: {kind: PtahSchema, plural: ptahschemas},
-		versions: [{name: v1alpha1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}`), &crd.Object))
+	must(0, yaml.Unmarshal([]byte(`
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: ptahschemas.operator.ptah.run}
+spec:
+  group: operator.ptah.run
+  scope: Namespaced
+  names: {kind: PtahSchema, plural: ptahschemas}
+  versions:
+  - {name: v1alpha1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}
+`), &crd.Object))
 	if code := (&realCluster{server: server}).send("create", crd); code != 0 {
-		t.Fatal("the CRD is rejected with", code)
+		t.Fatalf("creating the CRD: got the code %d, want success", code)
 	}
 	must(0, server.Sync())
 }

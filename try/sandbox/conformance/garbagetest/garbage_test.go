@@ -36,32 +36,62 @@ const (
 //	release                          removes the finalizer of `held`
 //	stop                             deletes a Pod without a grace period, as the kubelet does
 var cases = map[string]struct{ objects, steps string }{
-	"background":                {chain, "Background schema; stop pod"},
-	"background-held-owner":     {heldChain, "Background schema; release schema; stop pod"},
-	"background-held-dependent": {"schema; job held blocks=schema; pod blocks=job", "Background schema; release job"},
-	"background-two-owners":     {"schema; schema2; map blocks=schema owner=schema2", "Background schema; Background schema2"},
+	"background":            {chain, "Background schema; stop pod"},
+	"background-held-owner": {heldChain, "Background schema; release schema; stop pod"},
+	"background-held-dependent": {
+		objects: "schema; job held blocks=schema; pod blocks=job",
+		steps:   "Background schema; release job",
+	},
+	"background-two-owners": {
+		objects: "schema; schema2; map blocks=schema owner=schema2",
+		steps:   "Background schema; Background schema2",
+	},
 
 	"foreground":                {chain, "Foreground schema; stop pod"},
 	"foreground-alone":          {"schema", "Foreground schema"},
 	"foreground-held-owner":     {heldChain, "Foreground schema; stop pod; create map blocks=schema; release schema"},
 	"foreground-released-owner": {heldChain, "Foreground schema; release schema; stop pod"},
-	"foreground-held-dependent": {"schema; job held blocks=schema; pod blocks=job", "Foreground schema; stop pod; release job"},
-	"foreground-not-blocking":   {"schema; map held blocks=schema; map2 held owner=schema; map3 owner=schema", "Foreground schema; release map; release map2"},
-	"foreground-loose-pod":      {"schema; job blocks=schema; pod owner=job", "Foreground schema; stop pod"},
-	"foreground-deleted-job":    {"schema; job held blocks=schema; pod blocks=job", "Background job; Foreground schema; release job"},
-	"foreground-two-owners":     {"schema; schema2; map blocks=schema owner=schema2", "Foreground schema; Foreground schema2"},
+	"foreground-held-dependent": {
+		objects: "schema; job held blocks=schema; pod blocks=job",
+		steps:   "Foreground schema; stop pod; release job",
+	},
+	"foreground-not-blocking": {
+		objects: "schema; map held blocks=schema; map2 held owner=schema; map3 owner=schema",
+		steps:   "Foreground schema; release map; release map2",
+	},
+	"foreground-loose-pod": {
+		objects: "schema; job blocks=schema; pod owner=job",
+		steps:   "Foreground schema; stop pod",
+	},
+	"foreground-deleted-job": {
+		objects: "schema; job held blocks=schema; pod blocks=job",
+		steps:   "Background job; Foreground schema; release job",
+	},
+	"foreground-two-owners": {
+		objects: "schema; schema2; map blocks=schema owner=schema2",
+		steps:   "Foreground schema; Foreground schema2",
+	},
 
 	"orphan":                   {chain, "Orphan schema; Orphan job"},
 	"orphan-held-owner":        {heldChain, "Orphan schema; create map blocks=schema; release schema"},
 	"orphan-deleted-dependent": {"schema; map held blocks=schema", "Background map; Orphan schema"},
-	"orphan-two-owners":        {"schema; schema2; map blocks=schema owner=schema2", "Orphan schema; Background schema2"},
+	"orphan-two-owners": {
+		objects: "schema; schema2; map blocks=schema owner=schema2",
+		steps:   "Orphan schema; Background schema2",
+	},
 
 	"again-background": {chain, "Foreground schema; Foreground schema; Background schema; Background job"},
 	"again-foreground": {heldChain, "Background schema; Foreground schema; stop pod"},
 	"again-orphan":     {heldChain, "Foreground schema; Orphan schema; release schema"},
 
-	"namespace":            {"schema held; job blocks=schema; map", "Background namespace; create map2; release schema"},
-	"namespace-foreground": {"schema held; map held blocks=schema", "Foreground schema; Background namespace; release schema"},
+	"namespace": {
+		objects: "schema held; job blocks=schema; map",
+		steps:   "Background namespace; create map2; release schema",
+	},
+	"namespace-foreground": {
+		objects: "schema held; map held blocks=schema",
+		steps:   "Foreground schema; Background namespace; release schema",
+	},
 	"namespace-pods-first": {heldChain, "Background namespace; stop pod; release schema"},
 }
 
@@ -75,14 +105,14 @@ func TestDeletionMatchesKubeControllerManager(t *testing.T) {
 		for object := range strings.SplitSeq("namespace; default; "+one.objects, "; ") {
 			for _, side := range []cluster{ours, theirs} {
 				if code := take(side, name, "create "+object); code != 0 {
-					t.Fatalf("%s: %T rejects %s with %d", name, side, object, code)
+					t.Fatalf("%s: creating %s in %T: got the code %d, want success", name, object, side, code)
 				}
 			}
 		}
 		comparisons[name] = func(t *testing.T) {
 			for step := range strings.SplitSeq(one.steps, "; ") {
 				if simulated, actual := take(ours, name, step), take(theirs, name, step); simulated != actual {
-					t.Fatalf("%s: simulated code %d, real code %d", step, simulated, actual)
+					t.Fatalf("error code of %s: got %d from the simulator, want the real %d", step, simulated, actual)
 				}
 				awaitState(t, step, theirs, describe(ours))
 			}
@@ -112,7 +142,7 @@ func awaitState(t *testing.T, step string, c cluster, want []string) {
 			return
 		}
 		if matched = matches; !matches && time.Now().After(deadline) {
-			t.Fatalf("after %s:\nsimulated %q\nreal      %q", step, want, got)
+			t.Fatalf("objects after %s differ:\nsimulated %q\nreal      %q", step, want, got)
 		}
 	}
 }

@@ -180,10 +180,17 @@ func leader() any                             { return get(leaderLease).at("spec
 // resource returns a PtahSchema or PtahMigration with its own realm, in the test's namespace.
 func resource(t *testing.T, kind, name string) object {
 	artifact := map[string]string{"PtahSchema": "desired", "PtahMigration": "artifact"}[kind]
-	return parsef(`{apiVersion: %s, kind: %s, metadata: {namespace: %s, name: %s}, spec: {
-		target: {engine: postgres, coordinationKey: %[4]s, urlFrom: {name: database, key: url}}, interval: 1h,
-		execution: {resources: {limits: {cpu: "0.5", memory: 1024Mi}}},
-		%s: {ociRef: "oci://registry.example/app:v1", verificationPolicyFrom: {name: policy, key: policy}}}}`,
+	return parsef(`
+apiVersion: %s
+kind: %s
+metadata: {namespace: %s, name: %s}
+spec:
+  target: {engine: postgres, coordinationKey: %[4]s, urlFrom: {name: database, key: url}}
+  interval: 1h
+  execution: {resources: {limits: {cpu: "0.5", memory: 1024Mi}}}
+  %s:
+    ociRef: "oci://registry.example/app:v1"
+    verificationPolicyFrom: {name: policy, key: policy}`,
 		group, kind, namespace(t), name, artifact)
 }
 
@@ -197,8 +204,14 @@ func setUp(t *testing.T) {
 		check(server.Sync())
 		check(server.Restore(before, server.Storage.Revision()+1))
 	})
-	must(create(parsef(`{apiVersion: v1, kind: Namespace, metadata: {name: %s}}`, namespace(t))))
-	must(create(parsef(`{apiVersion: v1, kind: ServiceAccount, metadata: {namespace: %s, name: default}}`, namespace(t))))
+	must(create(parsef(`
+apiVersion: v1
+kind: Namespace
+metadata: {name: %s}`, namespace(t))))
+	must(create(parsef(`
+apiVersion: v1
+kind: ServiceAccount
+metadata: {namespace: %s, name: default}`, namespace(t))))
 }
 
 func await(t *testing.T, what string, condition func() bool) {
@@ -223,9 +236,9 @@ func awaitJob(t *testing.T, o object) string {
 func errorOf(_ object, err error) error { return err }
 
 // expect checks the printed form of a value against a regular expression.
-func expect(t *testing.T, value any, pattern string) {
+func expect(t *testing.T, what string, value any, pattern string) {
 	t.Helper()
 	if !regexp.MustCompile(pattern).MatchString(fmt.Sprint(value)) {
-		t.Errorf("got %v, want a match of %q", value, pattern)
+		t.Errorf("%s: got %v, want a match of %q", what, value, pattern)
 	}
 }

@@ -19,15 +19,17 @@ func TestDispatchesAndReports(t *testing.T) {
 	m := startAlone(t)
 	for kind, family := range map[string]string{"PtahSchema": "schema", "PtahMigration": "migration"} {
 		o := must(create(resource(t, kind, family)))
-		expect(t, get(awaitJob(t, o)).at("metadata", "ownerReferences", 0, "kind"), kind)
-		events := fmt.Sprint("/api/v1/events?fieldSelector=reason=OperationStarted,involvedObject.uid=", o.at("metadata", "uid"))
+		expect(t, "owner of the Job", get(awaitJob(t, o)).at("metadata", "ownerReferences", 0, "kind"), kind)
+		events := fmt.Sprint("/api/v1/events?fieldSelector=reason=OperationStarted,involvedObject.uid=",
+			o.at("metadata", "uid"))
 		await(t, "an Event", func() bool { return len(get(events).list("items")) == 1 })
 		counter := `ptah_operations_started_total{family="` + family + `",operation="Resolve"} 1`
 		await(t, counter, func() bool { return strings.Contains(m.endpoint("/metrics"), counter) })
-		expect(t, m.endpoint("/metrics"), `ptah_reconcile_duration_seconds_count{family="`+family+`",result="success"} [1-9]`)
+		expect(t, "metrics", m.endpoint("/metrics"),
+			`ptah_reconcile_duration_seconds_count{family="`+family+`",result="success"} [1-9]`)
 	}
-	expect(t, m.endpoint("/metrics"), `ptah_admission_reviews_total{kind="Job",result="allowed"} 2\n`)
-	expect(t, m.endpoint("/healthz"), "^200")
+	expect(t, "metrics", m.endpoint("/metrics"), `ptah_admission_reviews_total{kind="Job",result="allowed"} 2\n`)
+	expect(t, "/healthz", m.endpoint("/healthz"), "^200")
 }
 
 func TestFailedPassIsRetriedAndReportedOnce(t *testing.T) {
@@ -41,8 +43,9 @@ func TestFailedPassIsRetriedAndReportedOnce(t *testing.T) {
 		return rejects
 	})
 	awaitJob(t, must(create(resource(t, "PtahSchema", "a"))))
-	expect(t, len(get("/api/v1/events?fieldSelector=reason=RequestRefused").list("items")), "^1$")
-	expect(t, m.endpoint("/metrics"), `_count{family="schema",result="error"} 3\n`)
+	events := get("/api/v1/events?fieldSelector=reason=RequestRefused").list("items")
+	expect(t, "RequestRefused Events", len(events), "^1$")
+	expect(t, "metrics", m.endpoint("/metrics"), `_count{family="schema",result="error"} 3\n`)
 }
 
 // A pass starts with a read, so two consecutive writes can only come from the transport.
@@ -59,7 +62,7 @@ func TestWriteIsNotResentOnAClosedConnection(t *testing.T) {
 		counts[q.Method]++
 		drops := q.Method != "GET" && counts[q.Method] == 1
 		if previous != nil && previous.Method == q.Method {
-			t.Error("resent:", q.Method, q.URL)
+			t.Errorf("request after a dropped %s: got %[1]s %s, want a read", q.Method, q.URL)
 		}
 		previous = nil
 		mu.Unlock()
@@ -76,7 +79,7 @@ func TestWriteIsNotResentOnAClosedConnection(t *testing.T) {
 	m.awaitLog("closed without a response") // libcurl did attempt to resend the patch
 	mu.Lock()
 	defer mu.Unlock()
-	expect(t, counts["POST"], "^1$")
+	expect(t, "POST requests", counts["POST"], "^1$")
 }
 
 func TestWatchResumesAndRelistsOnlyWhenExpired(t *testing.T) {
@@ -98,7 +101,7 @@ func TestWatchResumesAndRelistsOnlyWhenExpired(t *testing.T) {
 		}
 		release()
 		awaitJob(t, missed)
-		expect(t, lists.Load(), fmt.Sprintf("^%d$", wanted))
+		expect(t, "lists after the "+name+" watch", lists.Load(), fmt.Sprintf("^%d$", wanted))
 	}
 }
 
@@ -109,7 +112,7 @@ func TestNoPassRunsBeforeTheCacheIsComplete(t *testing.T) {
 	m.start("--no-leader-election")
 	await(t, "the list of realms", isHolding)
 	time.Sleep(500 * time.Millisecond)
-	expect(t, get(schema.path())["status"], "^<nil>$")
+	expect(t, "status", get(schema.path())["status"], "^<nil>$")
 	release()
 	awaitJob(t, schema)
 }
@@ -118,16 +121,18 @@ func TestMemoryWith100Resources(t *testing.T) {
 	m := startAlone(t)
 	var resources []object
 	for i := range 100 {
-		resources = append(resources, must(create(resource(t, []string{"PtahSchema", "PtahMigration"}[i%2], fmt.Sprint("a", i)))))
+		kind := []string{"PtahSchema", "PtahMigration"}[i%2]
+		resources = append(resources, must(create(resource(t, kind, fmt.Sprint("a", i)))))
 	}
 	for _, o := range resources {
 		awaitJob(t, o)
 	}
-	_, peak, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", m.command.Process.Pid)))), "VmHWM:")
+	status := must(os.ReadFile(fmt.Sprintf("/proc/%d/status", m.command.Process.Pid)))
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
 	mebibytes := must(strconv.Atoi(strings.Fields(peak)[0])) / 1024
 	t.Logf("peak resident memory: %d MiB", mebibytes)
 	// AddressSanitizer's own memory exceeds the limit.
 	if mebibytes >= 100 && os.Getenv("ASAN_OPTIONS") == "" {
-		t.Error("the limit is 100 MiB")
+		t.Errorf("peak resident memory: got %d MiB, want less than 100", mebibytes)
 	}
 }

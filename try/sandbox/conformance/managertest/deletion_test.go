@@ -24,7 +24,12 @@ func startApply(t *testing.T) (a runningApply) {
 	a.manager = startAlone(t)
 	apiservertest.StartControllers(t, server, "garbagecollector", "namespace", "job")
 	a.kubelet = newKubelet(t, a.manager)
-	must(create(parsef(`{apiVersion: v1, kind: ConfigMap, metadata: {namespace: %s, name: policy}, immutable: true, data: {policy: digest}}`, namespace(t))))
+	must(create(parsef(`
+apiVersion: v1
+kind: ConfigMap
+metadata: {namespace: %s, name: policy}
+immutable: true
+data: {policy: digest}`, namespace(t))))
 	a.migration = resource(t, "PtahMigration", "a")
 	a.migration.at("spec").(map[string]any)["policy"] = object{"apply": "Always"}
 	a.migration.at("spec", "artifact").(map[string]any)["ociRef"] = "oci://orders:v1"
@@ -55,13 +60,16 @@ func awaitRemoval(t *testing.T, objects ...object) {
 func TestForegroundDeletionWaitsForTheApply(t *testing.T) {
 	a := startApply(t)
 	deleteInForeground(a.migration)
-	await(t, "the collector's retries", func() bool { return strings.Count(a.manager.read("log"), jobIsProtected) >= 8 })
-	expect(t, isDeleting(a.migration), "true")
-	expect(t, isDeleting(a.job), "false")
-	expect(t, isDeleting(a.pod), "false")
+	await(t, "the collector's retries", func() bool {
+		return strings.Count(a.manager.read("log"), jobIsProtected) >= 8
+	})
+	expect(t, "the migration is being deleted", isDeleting(a.migration), "true")
+	expect(t, "the Job is being deleted", isDeleting(a.job), "false")
+	expect(t, "the Pod is being deleted", isDeleting(a.pod), "false")
 	a.kubelet.finish(t, a.pod)
 	awaitRemoval(t, a.migration, a.job, a.pod)
-	expect(t, string(must(a.kubelet.database("sql", "-c", "SELECT count(*) FROM ptah_history").Output())), "^2\n$")
+	rows := must(a.kubelet.database("sql", "-c", "SELECT count(*) FROM ptah_history").Output())
+	expect(t, "rows of the history", string(rows), "^2\n$")
 }
 
 func TestForegroundDeletionStopsTheApplyWithoutTheWebhook(t *testing.T) {
@@ -81,9 +89,9 @@ func TestWebhookLetsANamespaceDeletionFinish(t *testing.T) {
 	deleteJobs := func() error {
 		return errorOf(asAdmin("DELETE", jobs(t), parse(`{propagationPolicy: Background, dryRun: [All]}`)))
 	}
-	expect(t, deleteJobs(), "^<nil>$")
+	expect(t, "error", deleteJobs(), "^<nil>$")
 	deleteInForeground(a.migration)
-	expect(t, deleteJobs(), "^403.*"+jobIsProtected)
+	expect(t, "error", deleteJobs(), "^403.*"+jobIsProtected)
 
 	deleted := must(asAdmin("DELETE", "/api/v1/namespaces/"+namespace(t), object{}))
 	await(t, "the Pod's deletion", func() bool { return isDeleting(a.pod) }) // see namespace-outlives-its-runs
@@ -91,7 +99,11 @@ func TestWebhookLetsANamespaceDeletionFinish(t *testing.T) {
 	awaitRemoval(t, a.job)
 	// Without a Pod as evidence, the manager waits for the run's deadline, so put that in the past.
 	// The claim is already gone if a pass saw the ended Pod.
-	const expire = `[{"op": "replace", "path": "/status/activeOperation/executionNotAfter", "value": "2020-01-01T00:00:00Z"}]`
+	const expire = `[{
+		"op": "replace",
+		"path": "/status/activeOperation/executionNotAfter",
+		"value": "2020-01-01T00:00:00Z"
+	}]`
 	q := httptest.NewRequest("PATCH", a.migration.path()+"/status", strings.NewReader(expire))
 	q.Header.Set("Content-Type", "application/json-patch+json")
 	managerAPI.ServeHTTP(httptest.NewRecorder(), q)
@@ -101,8 +113,12 @@ func TestWebhookLetsANamespaceDeletionFinish(t *testing.T) {
 func TestOnlyTheDeletionOfAnApplyNeedsAManager(t *testing.T) {
 	setUp(t)
 	for operation, result := range map[string]string{"apply": "failed calling webhook", "plan": "^<nil>$"} {
-		job := must(create(parsef(`{apiVersion: batch/v1, kind: Job, metadata: {namespace: %s, name: %s, labels: {operator.ptah.run/operation: %[2]s}},
-			spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}`, namespace(t), operation)))
-		expect(t, errorOf(asAdmin("DELETE", job.path(), object{})), result)
+		job := must(create(parsef(`
+apiVersion: batch/v1
+kind: Job
+metadata: {namespace: %s, name: %s, labels: {operator.ptah.run/operation: %[2]s}}
+spec:
+  template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}`, namespace(t), operation)))
+		expect(t, "error", errorOf(asAdmin("DELETE", job.path(), object{})), result)
 	}
 }

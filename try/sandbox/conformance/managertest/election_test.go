@@ -21,12 +21,12 @@ func TestShutdownFinishesThePassAndReleasesTheLease(t *testing.T) {
 	schema := must(create(resource(t, "PtahSchema", "a")))
 	await(t, "the Job's create", isHolding)
 	m.signal(syscall.SIGTERM)
-	expect(t, m.awaitLog("waiting for running passes").endpoint("/readyz"), "^503")
-	expect(t, leader(), "_")
+	expect(t, "/readyz", m.awaitLog("waiting for running passes").endpoint("/readyz"), "^503")
+	expect(t, "leader", leader(), "_")
 	release()
 	m.expectExit(0, "OperationStarted")
 	awaitJob(t, schema)
-	expect(t, leader(), "^$")
+	expect(t, "leader", leader(), "^$")
 }
 
 func TestShutdownAbortsAStuckPassAndKeepsTheLease(t *testing.T) {
@@ -37,7 +37,7 @@ func TestShutdownAbortsAStuckPassAndKeepsTheLease(t *testing.T) {
 	await(t, "the Job's create", isHolding)
 	m.signal(syscall.SIGTERM)
 	m.expectExit(0, "cancelled")
-	expect(t, leader(), holder.(string)) // renewed for longer than its duration
+	expect(t, "leader", leader(), holder.(string)) // renewed for longer than its duration
 	standby.signal(syscall.SIGTERM)
 	standby.expectExit(0, "")
 }
@@ -46,13 +46,13 @@ func TestPartitionedLeaderExitsBeforeTheTakeover(t *testing.T) {
 	old := startLeader(t)
 	standby := newManager(t).start().awaitLog("waiting for Lease")
 	awaitJob(t, must(create(resource(t, "PtahMigration", "a")))) // uses the standby's webhooks
-	expect(t, standby.endpoint("/readyz"), "^200")
-	expect(t, standby.endpoint("/metrics"), "\nptah_leader 0")
+	expect(t, "/readyz", standby.endpoint("/readyz"), "^200")
+	expect(t, "metrics", standby.endpoint("/metrics"), "\nptah_leader 0")
 	old.hold(func(*http.Request) bool { return true })
 	standby.awaitLog("controllers started")
-	expect(t, old.hasExited.Load(), "true")
+	expect(t, "the old leader has exited", old.hasExited.Load(), "true")
 	old.expectExit(1, "leader election lost")
-	expect(t, standby.endpoint("/metrics"), "\nptah_leader 1")
+	expect(t, "metrics", standby.endpoint("/metrics"), "\nptah_leader 1")
 	awaitJob(t, must(create(resource(t, "PtahMigration", "b"))))
 }
 
@@ -72,6 +72,6 @@ func TestPausedLeaderDoesNotWriteAfterATakeover(t *testing.T) {
 	time.Sleep(500 * time.Millisecond)
 	release()
 	m.expectExit(1, "leader election lost")
-	expect(t, get(schema.path())["status"], "^<nil>$")
-	expect(t, leader(), "successor")
+	expect(t, "status", get(schema.path())["status"], "^<nil>$")
+	expect(t, "leader", leader(), "successor")
 }

@@ -60,7 +60,8 @@ func (k *kubelet) startNext(t *testing.T) object {
 		return len(pending.list("items")) > 0
 	})
 	name := pending.at("items", 0, "metadata", "name")
-	must(asAdmin("POST", fmt.Sprint(pods, "/", name, "/binding"), parsef(`{metadata: {name: %s}, target: {name: node}}`, name)))
+	binding := parsef(`{metadata: {name: %s}, target: {name: node}}`, name)
+	must(asAdmin("POST", fmt.Sprint(pods, "/", name, "/binding"), binding))
 	return must(patch(fmt.Sprint(pods, "/", name, "/status"), `status: {phase: Running}`))
 }
 
@@ -95,6 +96,10 @@ func isNotFound(err error) bool { return err != nil && strings.HasPrefix(err.Err
 
 func reportExit(pod object, phase string, code int) {
 	must(patch(pod.path()+"/status", fmt.Sprintf(
-		`status: {phase: %s, containerStatuses: [{name: %s, state: {terminated: {exitCode: %d, finishedAt: %q}}}]}`,
+		`
+status:
+  phase: %s
+  containerStatuses:
+  - {name: %s, state: {terminated: {exitCode: %d, finishedAt: %q}}}`,
 		phase, pod.at("spec", "containers", 0, "name"), code, time.Now().Format(time.RFC3339))))
 }

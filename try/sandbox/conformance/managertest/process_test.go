@@ -38,7 +38,10 @@ type manager struct {
 func newManager(t *testing.T) *manager {
 	m := &manager{t: t, dir: t.TempDir()}
 	m.proxy = httptest.NewUnstartedServer(m)
-	m.proxy.TLS = &tls.Config{Certificates: []tls.Certificate{m.certify("ptah-operator.ptah-system.svc")}, ClientAuth: tls.RequireAnyClientCert}
+	m.proxy.TLS = &tls.Config{
+		Certificates: []tls.Certificate{m.certify("ptah-operator.ptah-system.svc")},
+		ClientAuth:   tls.RequireAnyClientCert,
+	}
 	m.proxy.Config.ErrorLog = log.New(io.Discard, "", 0)
 	m.proxy.StartTLS()
 	t.Cleanup(m.proxy.Close)
@@ -137,8 +140,8 @@ func (m *manager) awaitLog(text string) *manager {
 func (m *manager) expectExit(code int, logged string) {
 	m.t.Helper()
 	await(m.t, "the exit", m.hasExited.Load)
-	expect(m.t, m.command.ProcessState, fmt.Sprintf("^exit status %d$", code))
-	expect(m.t, m.read("log"), logged)
+	expect(m.t, "end of the manager", m.command.ProcessState, fmt.Sprintf("^exit status %d$", code))
+	expect(m.t, "log", m.read("log"), logged)
 }
 
 // endpoint returns the status code and body of a monitoring endpoint.

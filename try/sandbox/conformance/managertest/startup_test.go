@@ -36,7 +36,8 @@ func TestUnusableServerIsExplained(t *testing.T) {
 }
 
 func removeCRD(t *testing.T, plural string) {
-	must(asAdmin("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+plural+".operator.ptah.run", object{}))
+	const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+	must(asAdmin("DELETE", definitions+plural+".operator.ptah.run", object{}))
 	await(t, "the CRD's removal", func() bool { return !strings.Contains(fmt.Sprint(get("/apis/"+group)), plural) })
 }
 
@@ -56,7 +57,7 @@ func TestNewerStatePreventsTheStart(t *testing.T) {
 	newManager(t).run("check-stored-state").expectExit(0, "^$")
 	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 2}}`)))
 	newManager(t).start().expectExit(1, "/last holds state of version 2")
-	expect(t, errorOf(asAdmin("GET", leaderLease, nil)), "^404")
+	expect(t, "error", errorOf(asAdmin("GET", leaderLease, nil)), "^404")
 
 	// Before a CRD update, a kind that the new release adds is still missing.
 	removeCRD(t, "ptahmigrationplans")
@@ -70,7 +71,7 @@ func TestCredentialsRotateWithoutARestart(t *testing.T) {
 	m.write("token", rand.Text())
 	m.certify("another.example")
 	migration := resource(t, "PtahMigration", "a")
-	expect(t, errorOf(create(migration)), "valid for another.example")
+	expect(t, "error", errorOf(create(migration)), "valid for another.example")
 	m.certify("ptah-operator.ptah-system.svc")
 	awaitJob(t, must(create(migration)))
 }
