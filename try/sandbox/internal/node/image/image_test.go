@@ -53,12 +53,16 @@ func layerOf(entries ...string) v1.Layer {
 		}
 	}
 	check(archive.Close())
-	return must(tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content.Bytes())), nil }))
+	return must(tarball.LayerFromOpener(func() (io.ReadCloser, error) {
+		return io.NopCloser(bytes.NewReader(content.Bytes())), nil
+	}))
 }
 
 func imageOf(architecture string, layers ...v1.Layer) v1.Image {
 	base := must(mutate.ConfigFile(empty.Image, &v1.ConfigFile{
-		OS: "linux", Architecture: architecture, Config: v1.Config{Entrypoint: []string{"serve"}, Cmd: []string{"--help"}, User: "app"},
+		OS:           "linux",
+		Architecture: architecture,
+		Config:       v1.Config{Entrypoint: []string{"serve"}, Cmd: []string{"--help"}, User: "app"},
 	}))
 	return must(mutate.AppendLayers(base, layers...))
 }
@@ -111,11 +115,16 @@ func TestEachSourceGivesTheSameFiles(t *testing.T) {
 		"archived layout": {Source: &protocol.Image_Archive{Archive: packed}},
 	} {
 		fetched := must(newCache(t).Fetch(source))
-		if files := filesIn(fetched.Root); !slices.Equal(files, []string{"hard=1", "kept=1", "opaque/new=2", "usr/lib/a=2"}) {
-			t.Errorf("%s: %v", kind, files)
+		want := []string{"hard=1", "kept=1", "opaque/new=2", "usr/lib/a=2"}
+		if got := filesIn(fetched.Root); !slices.Equal(got, want) {
+			t.Errorf("files from the %s: got %q, want %q", kind, got, want)
 		}
-		if fetched.User != "app" || !slices.Equal(slices.Concat(fetched.Entrypoint, fetched.Arguments), []string{"serve", "--help"}) {
-			t.Errorf("%s: %v", kind, fetched)
+		if got, want := fetched.User, "app"; got != want {
+			t.Errorf("user from the %s: got %q, want %q", kind, got, want)
+		}
+		command := slices.Concat(fetched.Entrypoint, fetched.Arguments)
+		if want := []string{"serve", "--help"}; !slices.Equal(command, want) {
+			t.Errorf("command from the %s: got %q, want %q", kind, command, want)
 		}
 	}
 }
@@ -128,8 +137,11 @@ func TestADigestSelectsTheImageAndNeedsNoNetworkOnceCached(t *testing.T) {
 	cache := newCache(t)
 	for range 2 {
 		fetched := must(cache.Fetch(source))
-		if files := filesIn(fetched.Root); fetched.Digest != source.GetDigest() || !slices.Equal(files, []string{"version=1"}) {
-			t.Error(fetched, files)
+		if got, want := fetched.Digest, source.GetDigest(); got != want {
+			t.Errorf("digest: got %s, want %s", got, want)
+		}
+		if got, want := filesIn(fetched.Root), []string{"version=1"}; !slices.Equal(got, want) {
+			t.Errorf("files: got %q, want %q", got, want)
 		}
 		server.Close()
 	}
@@ -142,7 +154,7 @@ func TestTheDigestOfADirectoryFollowsItsContent(t *testing.T) {
 		return must(newCache(t).Fetch(&protocol.Image{Source: &protocol.Image_Directory{Directory: dir}})).Digest
 	}
 	if first, same, other := digestOf("a"), digestOf("a"), digestOf("b"); first != same || first == other {
-		t.Error(first, same, other)
+		t.Errorf("digests of a, a and b: got %s, %s and %s, want only the first two equal", first, same, other)
 	}
 }
 
@@ -150,7 +162,8 @@ func TestABadImageIsAnErrorAndIsNotCached(t *testing.T) {
 	layer := layerOf("file=true")
 	damaged := func(content io.Reader) *protocol.Image {
 		source := inLayout(t, imageOf("amd64", layer))
-		check(os.WriteFile(filepath.Join(source.GetLayout(), "blobs/sha256", must(layer.Digest()).Hex), must(io.ReadAll(content)), 0o644))
+		blob := filepath.Join(source.GetLayout(), "blobs/sha256", must(layer.Digest()).Hex)
+		check(os.WriteFile(blob, must(io.ReadAll(content)), 0o644))
 		return source
 	}
 	missing, _ := inRegistry(t, imageOf("amd64"))
@@ -167,10 +180,10 @@ func TestABadImageIsAnErrorAndIsNotCached(t *testing.T) {
 	} {
 		cache := newCache(t)
 		if _, err := cache.Fetch(source); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+			t.Errorf("Fetch: got the error %v, want one that contains %q", err, want)
 		}
 		if left := must(os.ReadDir(cache.Dir)); len(left) > 0 {
-			t.Errorf("%q leaves %v", want, left)
+			t.Errorf("cache after the error %q: got %v, want it empty", want, left)
 		}
 	}
 }
@@ -192,24 +205,33 @@ func TestALayerCannotWriteOutsideItsDirectory(t *testing.T) {
 	} {
 		check(os.WriteFile(victim, []byte("good"), 0o644))
 		fetched, err := newCache(t).Fetch(inLayout(t, imageOf("amd64", layerOf(entries...))))
-		if files := filesIn(outside); !slices.Equal(files, []string{"victim=good"}) {
-			t.Errorf("%v leaves %v", entries, files)
+		if got, want := filesIn(outside), []string{"victim=good"}; !slices.Equal(got, want) {
+			t.Errorf("files of the host after the layer %q: got %q, want %q", entries, got, want)
 		}
 		if err == nil && slices.Contains(filesIn(fetched.Root), "hard=good") {
-			t.Errorf("%v links to a file of the host", entries)
+			t.Errorf("files of the layer %q: got %q, want no link to the host's file", entries, filesIn(fetched.Root))
 		}
 	}
 }
 
 func TestAReferenceMatchesItsTagOrElseItsRepository(t *testing.T) {
-	images := []*protocol.FetchedImage{{Name: "db:1"}, {Name: "db"}, {Name: "db:2"}, {Name: "db@sha256:1"}, {Name: "example.com:5000/a/cache:1"}}
+	images := []*protocol.FetchedImage{
+		{Name: "db:1"}, {Name: "db"}, {Name: "db:2"}, {Name: "db@sha256:1"}, {Name: "example.com:5000/a/cache:1"},
+	}
 	for reference, want := range map[string]string{
-		"db:1": "db:1", "docker.io/library/db:2": "db:2", "db:3": "db", "db@sha256:0": "db", "other/db:1": "", "db-exporter": "",
-		"db:2@sha256:0": "db:2", "db:2@sha256:1": "db@sha256:1",
-		"example.com:5000/a/cache:2": "example.com:5000/a/cache:1", "example.com:5000/a/cache": "example.com:5000/a/cache:1",
+		"db:1":                       "db:1",
+		"docker.io/library/db:2":     "db:2",
+		"db:3":                       "db",
+		"db@sha256:0":                "db",
+		"other/db:1":                 "",
+		"db-exporter":                "",
+		"db:2@sha256:0":              "db:2",
+		"db:2@sha256:1":              "db@sha256:1",
+		"example.com:5000/a/cache:2": "example.com:5000/a/cache:1",
+		"example.com:5000/a/cache":   "example.com:5000/a/cache:1",
 	} {
 		if got := Match(images, reference).GetName(); got != want {
-			t.Errorf("%s matches %q, want %q", reference, got, want)
+			t.Errorf("image for %s: got %q, want %q", reference, got, want)
 		}
 	}
 }

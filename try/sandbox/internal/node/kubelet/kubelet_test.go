@@ -43,7 +43,11 @@ func newFixture(t *testing.T, objects ...*unstructured.Unstructured) *fixture {
 func (f *fixture) wait(d time.Duration) { f.World.Await(d, func() bool { return false }) }
 
 func podObject(spec string) *unstructured.Unstructured {
-	return fake.Object("{kind: Pod, metadata: {name: p, uid: p}, spec: {%s}, status: {podIP: 10.0.1.1}}", spec)
+	return fake.Object(`
+kind: Pod
+metadata: {name: p, uid: p}
+spec: {%s}
+status: {podIP: 10.0.1.1}`, spec)
 }
 
 func (f *fixture) startStub(policy core.RestartPolicy, script string) *unstructured.Unstructured {
@@ -60,15 +64,15 @@ func TestTheRestartPolicyDecidesThePhase(t *testing.T) {
 		script string
 		want   core.PodPhase
 	}{
-		{core.RestartPolicyNever, "exit 0", core.PodSucceeded},
-		{core.RestartPolicyNever, "exit 1", core.PodFailed},
-		{core.RestartPolicyOnFailure, "exit 0", core.PodSucceeded},
-		{core.RestartPolicyOnFailure, "exit 1", core.PodRunning},
+		{policy: core.RestartPolicyNever, script: "exit 0", want: core.PodSucceeded},
+		{policy: core.RestartPolicyNever, script: "exit 1", want: core.PodFailed},
+		{policy: core.RestartPolicyOnFailure, script: "exit 0", want: core.PodSucceeded},
+		{policy: core.RestartPolicyOnFailure, script: "exit 1", want: core.PodRunning},
 	} {
 		f := newFixture(t)
 		f.startStub(test.policy, test.script)
 		if got := f.Report("p").Phase; got != test.want {
-			t.Errorf("%+v: %s", test, got)
+			t.Errorf("phase after %q with the policy %s: got %s, want %s", test.script, test.policy, got, test.want)
 		}
 	}
 }
@@ -79,7 +83,8 @@ func TestAContainerRestartsAtOnceAndThenBacksOff(t *testing.T) {
 	for i, pause := range []int32{9, 20, 40, 80, 160, 300, 300} { // each ends a second before a restart
 		f.wait(seconds(pause))
 		if status := f.Report("p").Containers[0]; int(status.RestartCount) != i+1 || status.State.Waiting == nil {
-			t.Fatalf("after pause %d: %+v", i, status)
+			t.Fatalf("after pause %d: got %d restarts and the state %+v, want %d and Waiting",
+				i, status.RestartCount, status.State, i+1)
 		}
 	}
 }
@@ -91,12 +96,15 @@ func TestADeletedPodIsKilledAfterItsGracePeriod(t *testing.T) {
 	f.store.Put(pod)
 	f.Sync()
 	f.wait(29 * time.Second)
-	if f.Report("p").HasStopped || !f.HasHiddenState() {
-		t.Error("it has stopped early")
+	if f.Report("p").HasStopped {
+		t.Error("HasStopped during the grace period: got true, want false")
+	}
+	if !f.HasHiddenState() {
+		t.Error("HasHiddenState during the grace period: got false, want true")
 	}
 	f.wait(2 * time.Second)
 	if end := f.Report("p").Containers[0].State.Terminated; end == nil || end.ExitCode != 137 {
-		t.Error(end)
+		t.Errorf("termination after the grace period: got %v, want the exit code 137", end)
 	}
 }
 
@@ -110,13 +118,16 @@ func TestTheCommandFollowsTheSettingsThenThePodThenTheImage(t *testing.T) {
 		"entry point --level=1": {image: image, spec: core.Container{Args: full.Args}},
 		"/operator serve":       {image: image, spec: core.Container{Command: full.Command}},
 		"new point default":     {image: image, process: &Process{Command: words("new")}},
-		"new serve":             {image: &protocol.FetchedImage{Arguments: full.Command}, process: &Process{Command: words("new")}},
-		"new serve --level=1":   {spec: full, process: &Process{Command: words("new")}},
-		"new $$ --level=1":      {spec: full, process: &Process{Command: words("new $$")}},
-		"new serve -a -b":       {spec: full, process: replaced},
+		"new serve": {
+			image:   &protocol.FetchedImage{Arguments: full.Command},
+			process: &Process{Command: words("new")},
+		},
+		"new serve --level=1": {spec: full, process: &Process{Command: words("new")}},
+		"new $$ --level=1":    {spec: full, process: &Process{Command: words("new $$")}},
+		"new serve -a -b":     {spec: full, process: replaced},
 	} {
 		if got := c.command(map[string]string{"LEVEL": "1"}); !slices.Equal(got, words(want)) {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("command: got %q, want %q", got, words(want))
 		}
 	}
 }

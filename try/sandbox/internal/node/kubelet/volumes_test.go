@@ -31,7 +31,12 @@ var claimSource = core.VolumeSource{PersistentVolumeClaim: &core.PersistentVolum
 // Pod's UID.
 func instanceWith(dir, name, subPath string, source core.VolumeSource) *instance {
 	spec := &core.Pod{Spec: core.PodSpec{Volumes: []core.Volume{{Name: name, VolumeSource: source}}}}
-	p := &pod{kubelet: New(Config{Dir: dir, Store: claimStore{volumeName: name}}), spec: spec, id: name, volumes: map[string]*volume{}}
+	p := &pod{
+		kubelet: New(Config{Dir: dir, Store: claimStore{volumeName: name}}),
+		spec:    spec,
+		id:      name,
+		volumes: map[string]*volume{},
+	}
 	mounts := []core.VolumeMount{{Name: name, SubPath: subPath}}
 	return &instance{container: &container{pod: p, spec: core.Container{VolumeMounts: mounts}}}
 }
@@ -45,7 +50,7 @@ func mountWithin(t *testing.T, in *instance, dir string) string {
 	}
 	source, _ := filepath.EvalSymlinks(mounts[0].Source)
 	if dir, _ = filepath.EvalSymlinks(dir); !strings.HasPrefix(source, dir+"/") {
-		t.Fatalf("the volume is at %q, outside %q", source, dir)
+		t.Fatalf("source of the volume: got %q, want a path below %q", source, dir)
 	}
 	return source
 }
@@ -71,7 +76,7 @@ func FuzzNoNameLeadsAVolumeOutside(f *testing.F) {
 			mountWithin(t, instanceWith(dir, name, subPath, source), dir)
 		}
 		if entries, _ := os.ReadDir(parent); len(entries) != 1 {
-			t.Errorf("the parent directory has %v", entries)
+			t.Errorf("entries of the parent directory: got %v, want only kubelet", entries)
 		}
 	})
 }
@@ -82,7 +87,7 @@ func TestEachVolumeNameHasItsOwnDirectory(t *testing.T) {
 	for _, name := range []string{"a", "a/", "b/../volume-a", strings.Repeat("a", 253)} {
 		source := mountWithin(t, instanceWith(dir, name, "", claimSource), dir)
 		if seen[source] {
-			t.Errorf("%q has the directory %q", name, source)
+			t.Errorf("directory of the volume %q: got %q, want one of its own", name, source)
 		}
 		seen[source] = true
 	}
@@ -95,17 +100,22 @@ func TestPodsShareANetworkVolume(t *testing.T) {
 	}
 	writer := mount("a", core.NFSVolumeSource{Path: "/x"})
 	reader := mount("b", core.NFSVolumeSource{Path: "/x", ReadOnly: true})
-	if other := mount("c", core.NFSVolumeSource{Path: "/y"}); reader != writer || other == writer {
-		t.Error(writer, reader, other)
+	if reader != writer {
+		t.Errorf("directory of a reader of /x: got %q, want the writer's %q", reader, writer)
+	}
+	if other := mount("c", core.NFSVolumeSource{Path: "/y"}); other == writer {
+		t.Errorf("directory of /y: got %q like /x, want another", other)
 	}
 }
 
 func TestAHostPathMayBeAFileAtASystemPath(t *testing.T) {
 	dir := t.TempDir()
-	in := instanceWith(dir, "data", "", core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: "/a/b", Type: new(core.HostPathFileOrCreate)}})
+	in := instanceWith(dir, "data", "", core.VolumeSource{
+		HostPath: &core.HostPathVolumeSource{Path: "/a/b", Type: new(core.HostPathFileOrCreate)},
+	})
 	in.container.process, in.container.spec.VolumeMounts[0].MountPath = &Process{}, "/etc/passwd"
 	if _, err := os.ReadFile(mountWithin(t, in, dir)); err != nil {
-		t.Error(err)
+		t.Errorf("reading the volume: got %v, want a file", err)
 	}
 }
 
@@ -118,6 +128,6 @@ func TestAHostPathThatBecomesALinkStaysInTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if mountWithin(t, in, dir) == "" {
-		t.Error("the volume is refused")
+		t.Error("mount of the link: got a refusal, want a path in the node")
 	}
 }

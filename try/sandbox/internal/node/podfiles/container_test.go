@@ -24,34 +24,63 @@ spec:
     - {name: OPTIONAL, valueFrom: {secretKeyRef: {name: absent, key: k, optional: true}}}
     - {name: KEY, value: /tmp/certs/tls.key}
     - {name: KUBECONFIG, value: /elsewhere}
-    volumeMounts: [{name: certs, mountPath: /tmp/certs}, {name: c, mountPath: /etc/config.yaml, subPath: k}, {name: s, mountPath: /s}]
-  volumes: [{name: certs, secret: {secretName: issued}}, {name: c, configMap: {name: c}}, {name: s, secret: {secretName: s}}]
+    volumeMounts:
+    - {name: certs, mountPath: /tmp/certs}
+    - {name: c, mountPath: /etc/config.yaml, subPath: k}
+    - {name: s, mountPath: /s}
+  volumes:
+  - {name: certs, secret: {secretName: issued}}
+  - {name: c, configMap: {name: c}}
+  - {name: s, secret: {secretName: s}}
 `
 
 const operatorObjects = `
-- {apiVersion: v1, kind: ConfigMap, metadata: {name: c, namespace: system}, data: {k: configured}}
-- {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: system}, data: {k: MQ==}}
+- apiVersion: v1
+  kind: ConfigMap
+  metadata: {name: c, namespace: system}
+  data: {k: configured}
+- apiVersion: v1
+  kind: Secret
+  metadata: {name: s, namespace: system}
+  data: {k: MQ==}
 `
 
 func TestAProcessGetsItsContainersVariablesAndFiles(t *testing.T) {
 	c := &Container{Certificate: map[string][]byte{"tls.key": []byte("ours")}}
 	var parsed []map[string]any
-	if yaml.Unmarshal([]byte(operatorPod), &c.Pod) != nil || yaml.Unmarshal([]byte(operatorObjects), &parsed) != nil {
-		t.Fatal("invalid YAML")
+	if err := yaml.Unmarshal([]byte(operatorPod), &c.Pod); err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal([]byte(operatorObjects), &parsed); err != nil {
+		t.Fatal(err)
 	}
 	c.Spec = c.Pod.Spec.Containers[0]
 	objects := []*unstructured.Unstructured{{Object: parsed[0]}, {Object: parsed[1]}}
-	if _, err := c.HostVariables(objects); err == nil || !strings.Contains(err.Error(), "LEVEL needs the key k of the Secret absent") {
-		t.Errorf("a missing Secret: %v", err)
+	const problem = "LEVEL needs the key k of the Secret absent"
+	if _, err := c.HostVariables(objects); err == nil || !strings.Contains(err.Error(), problem) {
+		t.Errorf("HostVariables with a missing Secret: got the error %v, want %q", err, problem)
 	}
 	c.Overrides = map[string]string{"LEVEL": "debug"}
 	variables, _ := c.HostVariables(objects)
-	if !maps.Equal(variables, map[string]string{"HOSTNAME": "operator-0", "P_k": "configured", "NAMESPACE": "system", "APP": "a", "MEMORY": "2", "LEVEL": "debug", "KEY": "/tmp/certs/tls.key"}) {
-		t.Errorf("variables: %q", variables)
+	want := map[string]string{
+		"HOSTNAME":  "operator-0",
+		"P_k":       "configured",
+		"NAMESPACE": "system",
+		"APP":       "a",
+		"MEMORY":    "2",
+		"LEVEL":     "debug",
+		"KEY":       "/tmp/certs/tls.key",
 	}
-	for i, want := range []map[string]File{{"tls.key": {"ours", 0o644}}, {"k": {"configured", 0o644}}, {"k": {"1", 0o644}}} {
+	if !maps.Equal(variables, want) {
+		t.Errorf("variables: got %q, want %q", variables, want)
+	}
+	for i, want := range []map[string]File{
+		{"tls.key": {"ours", 0o644}},
+		{"k": {"configured", 0o644}},
+		{"k": {"1", 0o644}},
+	} {
 		if got, _ := c.Volume(c.Pod.Spec.Volumes[i], objects, nil); !maps.Equal(got, want) {
-			t.Errorf("got %v, want %v", got, want)
+			t.Errorf("files of the volume %s: got %v, want %v", c.Pod.Spec.Volumes[i].Name, got, want)
 		}
 	}
 }
@@ -70,7 +99,7 @@ func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
 	for encoded, want := range map[string]string{"": "ours", "MQ==": "ours", "Mg==": "2"} {
 		files, _ := c.Volume(c.Pod.Spec.Volumes[0], secret(encoded), nil)
 		if got := files["tls.crt"].Data; got != want {
-			t.Errorf("%q: got %q, want %q", encoded, got, want)
+			t.Errorf("tls.crt if the Secret has %q: got %q, want %q", encoded, got, want)
 		}
 	}
 }

@@ -25,9 +25,19 @@ const manifests = `
     volumes:
     - {name: c, configMap: {name: c}}
     - {name: p, projected: {sources: [{secret: {name: s}}, {configMap: {name: c, items: [{key: b, path: d/b}]}}]}}
-- {apiVersion: v1, kind: Secret, metadata: {name: s}, data: {k: MQ==}}
-- {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: other}, data: {k: OQ==}}
-- {apiVersion: v1, kind: ConfigMap, metadata: {name: c}, data: {k: "3"}, binaryData: {b: Mg==}}
+- apiVersion: v1
+  kind: Secret
+  metadata: {name: s}
+  data: {k: MQ==}
+- apiVersion: v1
+  kind: Secret
+  metadata: {name: s, namespace: other}
+  data: {k: OQ==}
+- apiVersion: v1
+  kind: ConfigMap
+  metadata: {name: c}
+  data: {k: "3"}
+  binaryData: {b: Mg==}
 `
 
 func FuzzNoNameLeadsAFileOutside(f *testing.F) {
@@ -42,7 +52,9 @@ func FuzzNoNameLeadsAFileOutside(f *testing.F) {
 	f.Fuzz(func(t *testing.T, mountPath, subPath, itemPath string) {
 		parent := t.TempDir()
 		root, victim := filepath.Join(parent, "root"), filepath.Join(parent, "victim")
-		if err := errors.Join(os.Mkdir(root, 0o700), os.Symlink(parent, root+"/link"), os.WriteFile(victim, []byte("good"), 0o600)); err != nil {
+		if err := errors.Join(
+			os.Mkdir(root, 0o700), os.Symlink(parent, root+"/link"), os.WriteFile(victim, []byte("good"), 0o600),
+		); err != nil {
 			t.Fatal(err)
 		}
 		source := &core.ConfigMapVolumeSource{Items: []core.KeyToPath{{Key: "key", Path: itemPath}}}
@@ -50,9 +62,11 @@ func FuzzNoNameLeadsAFileOutside(f *testing.F) {
 		c.Pod.Spec.Volumes = []core.Volume{{VolumeSource: core.VolumeSource{ConfigMap: source}}}
 		c.Spec.VolumeMounts = []core.VolumeMount{{MountPath: mountPath, SubPath: subPath}}
 		c.WriteForStub(objects, nil, root+"/env", root) // it may refuse the names
-		entries, _ := os.ReadDir(parent)
-		if text, _ := os.ReadFile(victim); string(text) != "good" || len(entries) != 2 {
-			t.Errorf("the parent directory has %v, and the victim %q", entries, text)
+		if entries, _ := os.ReadDir(parent); len(entries) != 2 {
+			t.Errorf("entries of the parent directory: got %v, want only root and victim", entries)
+		}
+		if text, _ := os.ReadFile(victim); string(text) != "good" {
+			t.Errorf("content of the victim: got %q, want %q", text, "good")
 		}
 	})
 }
@@ -77,6 +91,6 @@ func TestAStubGetsVariablesAndMountedFiles(t *testing.T) {
 	}
 	got, _ := exec.Command("sh", "-c", `. ./env; echo "$B ${C-unset}"; cd root; cat p/k p/d/b file`).CombinedOutput()
 	if want := "'1 $(A) $(C) unset\n123"; string(got) != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("variables and files: got %q, want %q", got, want)
 	}
 }

@@ -13,7 +13,7 @@ func TestMessagesThatDoTheSameHaveOneLabel(t *testing.T) {
 		"\x16\x03\x01\x00\x05hello": "",
 	} {
 		if got := labelOf([]byte(message), len(message)); got != want {
-			t.Errorf("%q: got %q, want %q", message, got, want)
+			t.Errorf("label of %q: got %q, want %q", message, got, want)
 		}
 	}
 }
@@ -27,13 +27,14 @@ func TestTheShapeHasTheWordsButNoIdentifiers(t *testing.T) {
 		"\x00\x03SET read_only=1":            "\x00\x03SET read_only=0",
 	} {
 		if shape(one) == shape(other) {
-			t.Errorf("%q and %q have one shape", one, other)
+			t.Errorf("shapes of %q and %q: got %q twice, want a difference", one, other, shape(one))
 		}
 	}
-	if shape("ab\x00hello") != shape("cd\x00hello") {
-		t.Error("a binary field is part of the shape")
+	if got, want := shape("ab\x00hello"), shape("cd\x00hello"); got != want {
+		t.Errorf("shape with another binary field: got %q, want %q", got, want)
 	}
-	if shape("GET /status HTTP/1.1\r\nRequest: a1b2c3\r\n") != shape("GET /status HTTP/1.1\r\nRequest: 9f8e7d\r\n") {
-		t.Error("an identifier is part of the shape")
+	request := func(id string) string { return "GET /status HTTP/1.1\r\nRequest: " + id + "\r\n" }
+	if got, want := shape(request("a1b2c3")), shape(request("9f8e7d")); got != want {
+		t.Errorf("shape with another identifier: got %q, want %q", got, want)
 	}
 }

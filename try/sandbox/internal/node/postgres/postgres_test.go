@@ -29,15 +29,19 @@ func TestACommitIsKnownByItsWholeTransaction(t *testing.T) {
 		return last
 	}
 	first, same, other := commit("a"), commit("a"), commit("b")
-	if !first.MayHaveCommitted || first.Command != "COMMIT" || first.Transaction != same.Transaction || first.Transaction == other.Transaction {
-		t.Errorf("got %+v, %+v and %+v, want commits of which only the first two are equal", first, same, other)
+	if !first.MayHaveCommitted || first.Command != "COMMIT" {
+		t.Errorf("outcome: got %+v, want a COMMIT that may have committed", first)
+	}
+	if first.Transaction != same.Transaction || first.Transaction == other.Transaction {
+		t.Errorf("transactions: got %v, %v and %v, want only the first two equal",
+			first.Transaction, same.Transaction, other.Transaction)
 	}
 }
 
 func TestAnUncommittedCommandDoesNotNameTheCommitBeforeIt(t *testing.T) {
 	response := slices.Concat(message("C", "COMMIT\x00"), message("C", "BEGIN\x00"), message("Z", "T"))
 	if got := logIn(&Traffic{}).Response(response).Command; got != "COMMIT" {
-		t.Errorf("got %s, want COMMIT", got)
+		t.Errorf("command: got %s, want COMMIT", got)
 	}
 }
 
@@ -49,13 +53,14 @@ func TestTLSIsNeededOnlyUntilAClientGoesOnWithoutIt(t *testing.T) {
 	before := traffic.NeedsTLS()
 	logIn(traffic)
 	if after := traffic.NeedsTLS(); !before || after {
-		t.Errorf("got %v and then %v, want true and then false", before, after)
+		t.Errorf("NeedsTLS before and after a login: got %t and %t, want true and false", before, after)
 	}
 }
 
 func TestAVerifierBecomesTheDigestOfThePasswordThatWasSent(t *testing.T) {
 	// PostgreSQL 15 has stored this for the password "pw".
-	const stored = "SCRAM-SHA-256$4096:enFtwZh95APzXzJ5PSk2oQ==$HtVptHMHrwb1E2/2ocuYjUGkIynmONacycXCBrNRAJs=:QoRBRXorF/WFPV7u9/YqrD7AvtN+CKg/YF+zkK/6aXQ="
+	const stored = "SCRAM-SHA-256$4096:enFtwZh95APzXzJ5PSk2oQ==$" +
+		"HtVptHMHrwb1E2/2ocuYjUGkIynmONacycXCBrNRAJs=:QoRBRXorF/WFPV7u9/YqrD7AvtN+CKg/YF+zkK/6aXQ="
 	const digest = "password-digest:30c952fab122"
 	for request, want := range map[string]string{
 		string(message("Q", "ALTER USER a PASSWORD 'pw'")):                 digest,
@@ -65,8 +70,11 @@ func TestAVerifierBecomesTheDigestOfThePasswordThatWasSent(t *testing.T) {
 	} {
 		traffic := &Traffic{}
 		logIn(traffic).Request([]byte(request))
-		if got := string(traffic.WithoutSalts([]byte(stored))); got != want || (traffic.Unknown > 0) != (want == "set") {
-			t.Errorf("after %q: got %s with %d unknown, want %s", request, got, traffic.Unknown, want)
+		if got := string(traffic.WithoutSalts([]byte(stored))); got != want {
+			t.Errorf("verifier after %q: got %s, want %s", request, got, want)
+		}
+		if got, want := traffic.Unknown > 0, want == "set"; got != want {
+			t.Errorf("a password is unknown after %q: got %t, want %t", request, got, want)
 		}
 	}
 }
@@ -76,6 +84,6 @@ func TestAnMD5HashBecomesTheSameDigest(t *testing.T) {
 	traffic := &Traffic{}
 	logIn(traffic).Request(message("Q", "ALTER USER a PASSWORD 'pw'"))
 	if got := string(traffic.WithoutSalts([]byte(stored))); got != want {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("hash without its salt: got %s, want %s", got, want)
 	}
 }

@@ -49,7 +49,7 @@ func (f *fixture) process(replica int) *fake.Process { return f.All()[replica].P
 func (f *fixture) expect(want Event) {
 	f.t.Helper()
 	if got, err := f.Supervise(); got != want || err != nil {
-		f.t.Fatalf("got the event %v and the error %v, want %v", got, err, want)
+		f.t.Fatalf("Supervise: got the event %v and the error %v, want %v and no error", got, err, want)
 	}
 }
 
@@ -84,12 +84,15 @@ func TestTheBackOffDoublesUpToALimitAndResetsAfterUptime(t *testing.T) {
 		backOff, _ := f.crash()
 		seconds = append(seconds, backOff.Seconds())
 	}
-	if want := []float64{10, 20, 40, 80, 160, 300, 300, 10}; !slices.Equal(seconds, want) || f.Restarts() != 8 {
-		t.Errorf("got %v and %d restarts", seconds, f.Restarts())
+	if want := []float64{10, 20, 40, 80, 160, 300, 300, 10}; !slices.Equal(seconds, want) {
+		t.Errorf("back-offs in seconds: got %v, want %v", seconds, want)
+	}
+	if got := f.Restarts(); got != 8 {
+		t.Errorf("restarts: got %d, want 8", got)
 	}
 	f.clock.IsReal = true
 	if backOff, _ := f.crash(); backOff != 200*time.Millisecond {
-		t.Errorf("in real time: %v", backOff)
+		t.Errorf("back-off in real time: got %v, want 200ms", backOff)
 	}
 }
 
@@ -105,7 +108,7 @@ func TestACrashLoopTakesLongerWithRequestsAndProgress(t *testing.T) {
 			_, isLoop = f.crash()
 		}
 		if exits != want {
-			t.Errorf("a crash loop after %d exits, not %d", exits, want)
+			t.Errorf("exits until a crash loop: got %d, want %d", exits, want)
 		}
 	}
 }
@@ -119,7 +122,7 @@ func TestRareExitsStopRestartingTheHorizonUntilTheNextStep(t *testing.T) {
 	f.NextStep()
 	f.crash()
 	if f.disturbances != exitsDespiteProgress+1 {
-		t.Error(f.disturbances)
+		t.Errorf("disturbances: got %d, want %d", f.disturbances, exitsDespiteProgress+1)
 	}
 }
 
@@ -132,11 +135,14 @@ func TestALoopingReplicaIsNoCrashLoopWhileAnotherRuns(t *testing.T) {
 	f.expect(Exited)
 	f.clock.Elapsed += time.Hour
 	f.expect(Nothing)
-	if active := f.Active(); len(active) != 1 || active[0].Index != 1 || !f.process(0).WasKilled {
-		t.Errorf("active: %v", active)
+	if active := f.Active(); len(active) != 1 || active[0].Index != 1 {
+		t.Errorf("active replicas: got %v, want only %p, the second", active, f.All()[1])
+	}
+	if !f.process(0).WasKilled {
+		t.Error("WasKilled of the looping replica: got false, want true")
 	}
 	if l := f.launches; !l[0].IsAlone || l[1].IsAlone || l[2].IsAlone || l[1].Replica != 1 || l[2].Replica != 0 {
-		t.Errorf("launches: %v", l)
+		t.Errorf("launches: got %+v, want one alone, and then the replicas 1 and 0, neither alone", l)
 	}
 }
 
@@ -148,12 +154,18 @@ func TestTerminationEndsWithTheProcessOrTheGracePeriod(t *testing.T) {
 		f := newFixture(t, false)
 		f.Terminate()
 		f.clock.Elapsed += GracePeriod - time.Second
-		if !f.process(0).GotTerm || f.HasTerminated() || !slices.Contains(f.Deadlines(), f.clock.Now().Add(time.Second)) {
-			t.Errorf("%s: during the grace period: %+v", name, f.Set)
+		if !f.process(0).GotTerm {
+			t.Errorf("%s: GotTerm: got false, want true", name)
+		}
+		if f.HasTerminated() {
+			t.Errorf("%s: HasTerminated during the grace period: got true, want false", name)
+		}
+		if got, want := f.Deadlines(), f.clock.Now().Add(time.Second); !slices.Contains(got, want) {
+			t.Errorf("%s: deadlines: got %v, want %v among them", name, got, want)
 		}
 		end(f)
 		if !f.HasTerminated() {
-			t.Errorf("%s: it has not terminated", name)
+			t.Errorf("%s: HasTerminated at the end: got false, want true", name)
 		}
 	}
 }
@@ -163,8 +175,14 @@ func TestTheClusterWaitsForTheFirstRequestTheElectionAndAHeadStart(t *testing.T)
 	f.isAwaited = true
 	expect := func(when string, holds, works bool) {
 		t.Helper()
-		if f.FollowStartup() || f.HoldsCluster() != holds || f.IsWorking() != works {
-			t.Errorf("%s: %+v", when, f.startup)
+		if f.FollowStartup() {
+			t.Errorf("stuck %s: got true, want false", when)
+		}
+		if got := f.HoldsCluster(); got != holds {
+			t.Errorf("HoldsCluster %s: got %t, want %t", when, got, holds)
+		}
+		if got := f.IsWorking(); got != works {
+			t.Errorf("IsWorking %s: got %t, want %t", when, got, works)
 		}
 	}
 	expect("at the start", true, false)
@@ -176,7 +194,7 @@ func TestTheClusterWaitsForTheFirstRequestTheElectionAndAHeadStart(t *testing.T)
 	f.clock.Elapsed += headStart
 	expect("after the head start", false, true)
 	if f.restarted != 1 {
-		t.Errorf("the locks saw %d restarts", f.restarted)
+		t.Errorf("restarts that the locks saw: got %d, want 1", f.restarted)
 	}
 }
 
@@ -184,10 +202,13 @@ func TestWithoutABacklogThereIsNoHeadStart(t *testing.T) {
 	f := newFixture(t, false)
 	f.Wrote()
 	if f.restarted != 1 {
-		t.Error("the locks must learn of the restart before they see the write")
+		t.Errorf("restarts that the locks saw before the write: got %d, want 1", f.restarted)
 	}
-	if f.FollowStartup() || f.HoldsCluster() {
-		t.Errorf("%+v", f.startup)
+	if f.FollowStartup() {
+		t.Error("stuck after the write: got true, want false")
+	}
+	if f.HoldsCluster() {
+		t.Error("HoldsCluster after the write: got true, want false")
 	}
 }
 
@@ -195,10 +216,13 @@ func TestAProcessWithoutRequestsIsStuckAfterFourHorizons(t *testing.T) {
 	f := newFixture(t, false)
 	f.clock.Elapsed = 4*horizon - 1
 	if f.FollowStartup() {
-		t.Error("too early")
+		t.Error("stuck just before four horizons: got true, want false")
 	}
 	f.clock.Elapsed++
-	if !f.FollowStartup() || !f.AwaitsFirstRequest() {
-		t.Error("not stuck")
+	if !f.FollowStartup() {
+		t.Error("stuck after four horizons: got false, want true")
+	}
+	if !f.AwaitsFirstRequest() {
+		t.Error("AwaitsFirstRequest after four horizons: got false, want true")
 	}
 }

@@ -66,7 +66,7 @@ func newFixture(t *testing.T, settings string) *fixture {
 func (f *fixture) expectExternal(want string) {
 	f.t.Helper()
 	if got, err := External(f.store, f.state); err != nil || strings.TrimSpace(got) != want {
-		f.t.Errorf("the external state is %q (%v), not %q", got, err, want)
+		f.t.Errorf("external state: got %q (error %v), want %q", got, err, want)
 	}
 }
 
@@ -75,13 +75,23 @@ func (f *fixture) writeRows(text string) { fake.Check(f.t, os.WriteFile("rows", 
 func TestACommandIsAChangeThatIncludesItsEffectOnTheFiles(t *testing.T) {
 	f := newFixture(t, `exec_stub: 'cat >$STUB_DIR/input; echo "$EXEC"; exit 4'`)
 	result := f.Exec("shop/db-0", "main", []string{"psql", "-q"}, []byte("one\ntwo\n"))
-	if result.ExitCode != 4 || string(result.Stdout) != `{"command":["psql","-q"],"container":"main","pod":"shop/db-0"}`+"\n" {
-		t.Errorf("%d, %s", result.ExitCode, result.Stdout)
+	if result.ExitCode != 4 {
+		t.Errorf("exit code: got %d, want 4", result.ExitCode)
+	}
+	const want = `{"command":["psql","-q"],"container":"main","pod":"shop/db-0"}` + "\n"
+	if got := string(result.Stdout); got != want {
+		t.Errorf("output: got %q, want %q", got, want)
 	}
 	f.expectExternal(`{"exec/input":["one","two"]}`)
 	f.RecordExternal()
-	if len(f.state.Execs) != 1 || len(f.changes) != 2 || f.changes[0].Path != "exec:psql -q" || f.records != 0 {
-		t.Errorf("%v, %v", f.state.Execs, f.changes)
+	if len(f.state.Execs) != 1 {
+		t.Errorf("recorded commands: got %v, want one", f.state.Execs)
+	}
+	if len(f.changes) != 2 || f.changes[0].Path != "exec:psql -q" {
+		t.Errorf("changes: got %+v, want two, the first at exec:psql -q", f.changes)
+	}
+	if f.records != 0 {
+		t.Errorf("records: got %d, want 0", f.records)
 	}
 }
 
@@ -94,33 +104,37 @@ func TestLoadRestoresExactlyTheSavedFiles(t *testing.T) {
 	}
 	shell(`mkdir d empty && echo '{"a": 1}' >d/json && printf '\0' >binary && chmod 700 binary && ln -s d/json link`)
 	fake.Check(t, s.Save(f.state))
-	f.expectExternal(`{"exec/binary":"binary sha256:6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d",` +
+	f.expectExternal(`{"exec/binary":` +
+		`"binary sha256:6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d",` +
 		`"exec/d/json":{"a":1},"exec/empty":"","exec/link":"d/json"}`)
 	saved := s.files
 	shell("rm -r d; touch new ../dependency/unsaved; chmod 600 binary")
 	if !s.haveFilesChanged() {
-		t.Error("the change goes unnoticed")
+		t.Error("haveFilesChanged after a change: got false, want true")
 	}
 	fake.Check(t, s.Load(f.state))
 	if found, err := s.directories.read(); err != nil || !found.equal(saved) {
-		t.Errorf("got %v (%v), want %v", found, err, saved)
+		t.Errorf("files after Load: got %v (error %v), want %v", found, err, saved)
 	}
 	if _, err := os.Stat(filepath.Join(s.directories.root, "dependency/unsaved")); err == nil {
-		t.Error("a file of the dependency outlasts its run")
+		t.Error("dependency/unsaved after Load: got a file, want none")
 	}
 }
 
 func TestADumpIsRecordedWhenItChangesAndIsRestored(t *testing.T) {
 	f := newFixture(t, `dependency_dump: "cat rows" dependency_restore: "cat >rows"`)
 	f.writeRows("a")
-	if !f.Poll(false) || f.Poll(true) || f.records != 1 {
-		t.Errorf("%d records", f.records)
+	if first, second := f.Poll(false), f.Poll(true); !first || second {
+		t.Errorf("two polls after one change: got %t and %t, want true and false", first, second)
+	}
+	if f.records != 1 {
+		t.Errorf("records: got %d, want 1", f.records)
 	}
 	f.expectExternal("a")
 	f.writeRows("b")
 	fake.Check(t, f.stubs.Load(f.state))
 	if f.Poll(true) {
-		t.Error("the state was not restored")
+		t.Error("Poll after Load: got a change, want none")
 	}
 }
 
@@ -142,8 +156,14 @@ func TestDumpsOfARestingDependencyAreSkippedOnlyIfPermitted(t *testing.T) {
 		f.config.MaySkipDumps = maySkip
 		f.stubs.dependency.process = &lockstep.Process{} // it has no turns
 		f.writeRows("a")
-		if f.Poll(false) == maySkip || f.Observe() || f.NeedsAllDumps() == maySkip {
-			t.Errorf("may skip %v: %d records", maySkip, f.records)
+		if got := f.Poll(false); got == maySkip {
+			t.Errorf("Poll with MaySkipDumps=%t: got %t, want %t", maySkip, got, !maySkip)
+		}
+		if f.Observe() {
+			t.Errorf("Observe with MaySkipDumps=%t: got true, want false", maySkip)
+		}
+		if got := f.NeedsAllDumps(); got == maySkip {
+			t.Errorf("NeedsAllDumps with MaySkipDumps=%t: got %t, want %t", maySkip, got, !maySkip)
 		}
 		f.Poll(true)
 		f.expectExternal("a")
@@ -154,11 +174,11 @@ func TestAnObjectThatARunningDependencyWritesIsRecorded(t *testing.T) {
 	f := newFixture(t, `dependency: "exec sleep infinity"`)
 	fake.Check(t, f.stubs.Load(f.state))
 	if f.Supervise() {
-		t.Error("nothing has changed")
+		t.Error("Supervise without a change: got true, want false")
 	}
 	f.hasNewObject = true
-	if !f.Supervise() || f.records != 1 {
-		t.Errorf("%d records", f.records)
+	if got := f.Supervise(); !got || f.records != 1 {
+		t.Errorf("Supervise with a new object: got %t and %d records, want true and 1", got, f.records)
 	}
 }
 
@@ -170,11 +190,20 @@ func TestADependencyThatExitsIsAnInputError(t *testing.T) {
 func TestOnlyAnAcceptedCallIsAChangeAndNeedsFilesToBeCompared(t *testing.T) {
 	f := newFixture(t, "")
 	f.Called(&protocol.WriteRecord{Verb: "POST", Kind: "Service", Code: 409}, "/a")
-	if f.HasChanges() || f.AppHasNoFiles() {
-		t.Error(f.changes)
+	if f.HasChanges() {
+		t.Errorf("changes after a rejected call: got %+v, want none", f.changes)
+	}
+	if f.AppHasNoFiles() {
+		t.Error("AppHasNoFiles after a rejected call: got true, want false")
 	}
 	f.Called(&protocol.WriteRecord{Verb: "POST", Kind: "Service", Code: 201}, "/a?b")
-	if !f.HasChanges() || f.state.Execs[0].Command != "POST /a?b" || !f.AppHasNoFiles() {
-		t.Error(f.state.Execs)
+	if !f.HasChanges() {
+		t.Fatal("changes after an accepted call: got none, want at least one")
+	}
+	if got, want := f.state.Execs[0].Command, "POST /a?b"; got != want {
+		t.Errorf("recorded call: got %q, want %q", got, want)
+	}
+	if !f.AppHasNoFiles() {
+		t.Error("AppHasNoFiles after an accepted call: got false, want true")
 	}
 }
