@@ -13,15 +13,15 @@ import (
 func TestSendReplacesInvalidUTF8(t *testing.T) {
 	var line bytes.Buffer
 	NewWriter(&line).Send(&Ended{Output: []string{"a\xffb"}, Detail: "\xff\n"})
-	if bytes.Count(line.Bytes(), []byte("\n")) != 1 {
-		t.Errorf("not one line: %q", &line)
+	if got := bytes.Count(line.Bytes(), []byte("\n")); got != 1 {
+		t.Errorf("lines in %q: got %d, want 1", &line, got)
 	}
 	got := &Response{}
 	if err := protojson.Unmarshal(line.Bytes(), got); err != nil {
 		t.Fatal(err)
 	}
 	if want := (&Ended{Output: []string{"a\uFFFDb"}, Detail: "\uFFFD\n"}); !proto.Equal(got.GetEnded(), want) {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("response: got %v, want the end %v", got, want)
 	}
 }
 
@@ -31,10 +31,16 @@ func TestReadRequestsContinuesAfterAMalformedLine(t *testing.T) {
 	input := strings.NewReader("nonsense\n" + `{"run": {"timeoutMs": 5}}` + "\n")
 	requests := ReadRequests(input, NewWriter(&out), nil, func() { ended = true })
 	if got := <-requests; got.GetRun().GetTimeoutMs() != 5 {
-		t.Errorf("got %v", got)
+		t.Errorf("first request: got %v, want a run with the timeout 5", got)
 	}
-	if <-requests != nil || !ended || !strings.Contains(out.String(), "malformed request") {
-		t.Errorf("ended: %v, output: %s", ended, &out)
+	if got := <-requests; got != nil {
+		t.Errorf("second request: got %v, want none", got)
+	}
+	if !ended {
+		t.Error("the end of the input was reported: got false, want true")
+	}
+	if got, want := out.String(), "malformed request"; !strings.Contains(got, want) {
+		t.Errorf("output: got %q, want it to contain %q", got, want)
 	}
 }
 
@@ -45,7 +51,8 @@ func TestAWrappedInputErrorKeepsItsSource(t *testing.T) {
 	if err := protojson.Unmarshal(line.Bytes(), got); err != nil {
 		t.Fatal(err)
 	}
-	if want := (&Failure{Source: Failure_INPUT, Message: "reading: no such file"}); !proto.Equal(got.GetFailed(), want) {
-		t.Errorf("got %v, want %v", got, want)
+	want := &Failure{Source: Failure_INPUT, Message: "reading: no such file"}
+	if !proto.Equal(got.GetFailed(), want) {
+		t.Errorf("response: got %v, want the failure %v", got, want)
 	}
 }

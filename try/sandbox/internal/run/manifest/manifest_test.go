@@ -30,75 +30,129 @@ func writeFiles(t *testing.T, files map[string]string) string {
 }
 
 func TestSkipsPatchesAndTemplatesInADirectory(t *testing.T) {
+	const kustomization = `resources: [bases/tasks.yaml]
+patches: [{path: patches/label.yaml}]`
+	const patch = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: tasks.example.dev}
+spec: {conversion: {}}`
+	const service = `apiVersion: v1
+kind: Service
+metadata: {name: a}`
 	root := writeFiles(t, map[string]string{
 		"bases/tasks.yaml":     definition,
-		"kustomization.yaml":   "resources: [bases/tasks.yaml]\npatches: [{path: patches/label.yaml}]",
+		"kustomization.yaml":   kustomization,
 		"patches/label.yaml":   definition,
-		"patches/webhook.yaml": "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: tasks.example.dev}\nspec: {conversion: {}}",
+		"patches/webhook.yaml": patch,
 		"chart/a.yaml":         "kind: {{ .Values.kind }}",
-		"service.yaml":         "apiVersion: v1\nkind: Service\nmetadata: {name: a}",
+		"service.yaml":         service,
 		"README.md":            "# none",
 	})
 	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: []string{root}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(in.CRDs) != 1 || in.CRDs[0].file != filepath.Join(root, "bases/tasks.yaml") {
-		t.Errorf("taken: %+v", in.CRDs)
+	if len(in.CRDs) != 1 {
+		t.Errorf("CRDs: got %d, want 1", len(in.CRDs))
+	} else if got, want := in.CRDs[0].file, filepath.Join(root, "bases/tasks.yaml"); got != want {
+		t.Errorf("file of the CRD: got %s, want %s", got, want)
 	}
 	if len(in.Skipped) != 5 {
-		t.Errorf("passed over: %+v", in.Skipped)
+		t.Errorf("skipped files: got %v, want 5", in.Skipped)
 	}
 }
 
 func TestSplitsListsAndDocuments(t *testing.T) {
-	root := writeFiles(t, map[string]string{"all.yaml": "# first\n---\napiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret, metadata: {name: a}}\n" +
-		"- {apiVersion: v1, kind: Secret, metadata: {name: b}}\n---\n\napiVersion: v1\nkind: Secret\nmetadata: {name: c}\n---\n"})
+	root := writeFiles(t, map[string]string{"all.yaml": `# first
+---
+apiVersion: v1
+kind: List
+items:
+- {apiVersion: v1, kind: Secret, metadata: {name: a}}
+- {apiVersion: v1, kind: Secret, metadata: {name: b}}
+---
+
+apiVersion: v1
+kind: Secret
+metadata: {name: c}
+---
+`})
 	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
-	if err != nil || len(in.Objects) != 3 {
-		t.Fatalf("%v: %+v", err, in)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if Origin := in.Objects[2].Origin(); !strings.HasSuffix(Origin, "all.yaml:10") {
-		t.Errorf("the last begins at %s", Origin)
+	if len(in.Objects) != 3 {
+		t.Fatalf("objects: got %d, want 3", len(in.Objects))
+	}
+	if got, want := in.Objects[2].Origin(), "all.yaml:10"; !strings.HasSuffix(got, want) {
+		t.Errorf("origin of the last object: got %s, want the suffix %s", got, want)
 	}
 }
 
 func TestLaterDuplicateWins(t *testing.T) {
 	root := writeFiles(t, map[string]string{
-		"a.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {key: first}",
-		"b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a, namespace: default}\nstringData: {key: second}",
-		"c.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a, namespace: other}",
+		"a.yaml": `apiVersion: v1
+kind: Secret
+metadata: {name: a}
+stringData: {key: first}`,
+		"b.yaml": `apiVersion: v1
+kind: Secret
+metadata: {name: a, namespace: default}
+stringData: {key: second}`,
+		"c.yaml": `apiVersion: v1
+kind: Secret
+metadata: {name: a, namespace: other}`,
 	})
 	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
-	if err != nil || len(in.Objects) != 2 || !strings.HasSuffix(in.Objects[0].file, "b.yaml") {
-		t.Fatalf("%v: %+v", err, in.Objects)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if len(in.Skipped) != 1 || !strings.Contains(in.Skipped[0].Reason, "defined again at "+root+"/b.yaml:1") {
-		t.Errorf("passed over: %+v", in.Skipped)
+	if len(in.Objects) != 2 {
+		t.Fatalf("objects: got %d, want 2", len(in.Objects))
+	}
+	if got, want := in.Objects[0].file, "b.yaml"; !strings.HasSuffix(got, want) {
+		t.Errorf("file of the first object: got %s, want the suffix %s", got, want)
+	}
+	want := "defined again at " + root + "/b.yaml:1"
+	if len(in.Skipped) != 1 || !strings.Contains(in.Skipped[0].Reason, want) {
+		t.Errorf("skipped objects: got %v, want one with the reason %q", in.Skipped, want)
 	}
 }
 
 func TestErrorsIncludeTheLine(t *testing.T) {
+	const invalid = `# nothing
+
+---
+a: b
+c: d: e
+`
+	const nameless = `apiVersion: v1
+kind: Secret
+metadata: {}
+`
+	expectError := func(q *protocol.OpenRequest, want string) {
+		t.Helper()
+		if _, err := ReadInput(q); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ReadInput(%v): got the error %v, want one that contains %q", q, err, want)
+		}
+	}
 	for text, want := range map[string]string{
-		"# nothing\n\n---\na: b\nc: d: e\n":            "bad.yaml:5: invalid YAML",
-		"apiVersion: v1\nkind: Secret\nmetadata: {}\n": "bad.yaml:1: this Secret has no metadata.name",
+		invalid:  "bad.yaml:5: invalid YAML",
+		nameless: "bad.yaml:1: this Secret has no metadata.name",
 	} {
 		root := writeFiles(t, map[string]string{"bad.yaml": text})
-		for _, q := range []*protocol.OpenRequest{{Campaign: &protocol.Campaign{Apply: []string{root + "/bad.yaml"}}}, {Campaign: &protocol.Campaign{Crds: []string{root}}}} {
-			if _, err := ReadInput(q); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%q: %v", text, err)
-			}
+		expectError(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root + "/bad.yaml"}}}, want)
+		expectError(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: []string{root}}}, want)
+		rendered := &protocol.OpenRequest{
+			Bundle: []string{root + "/bad.yaml"}, BundleTitle: "output", Campaign: &protocol.Campaign{},
 		}
-		rendered := &protocol.OpenRequest{Bundle: []string{root + "/bad.yaml"}, BundleTitle: "output", Campaign: &protocol.Campaign{}}
-		if _, err := ReadInput(rendered); err == nil || !strings.Contains(err.Error(), strings.Replace(want, "bad.yaml", "output", 1)) {
-			t.Errorf("%q from a tool: %v", text, err)
-		}
+		expectError(rendered, strings.Replace(want, "bad.yaml", "output", 1))
 		in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
-		if err != nil || !in.Skipped[0].Unusable || !strings.Contains(in.Skipped[0].File+": "+in.Skipped[0].Reason, want) {
-			t.Errorf("%q as a sample: %v, %v", text, in, err)
+		if err != nil {
+			t.Errorf("%q as a sample: got the error %v, want none", text, err)
+		} else if got := in.Skipped[0]; !got.Unusable || !strings.Contains(got.File+": "+got.Reason, want) {
+			t.Errorf("%q as a sample: got %v, want it unusable with %q", text, got, want)
 		}
 	}
-	if _, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{"not-there.yaml"}}}); err == nil || !strings.Contains(err.Error(), "no such file") {
-		t.Errorf("%v", err)
-	}
+	expectError(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{"not-there.yaml"}}}, "no such file")
 }

@@ -13,7 +13,10 @@ import (
 )
 
 func secret(metadata, data string) objectsByName {
-	return objectsByName{"shop/a": fake.Object("{kind: Secret, metadata: {name: a, namespace: shop, %s}, data: {%s}}", metadata, data)}
+	return objectsByName{"shop/a": fake.Object(`
+kind: Secret
+metadata: {name: a, namespace: shop, %s}
+data: {%s}`, metadata, data)}
 }
 
 func TestAWriteBecomesTheStepWithItsEffect(t *testing.T) {
@@ -23,19 +26,54 @@ func TestAWriteBecomesTheStepWithItsEffect(t *testing.T) {
 		before, after objectsByName
 		want          string
 	}{
-		"update":            {http.MethodPut, secret(`resourceVersion: "1"`, "a: b"), secret(`resourceVersion: "2"`, "a: c"), `{"data":{"a":"c"}}`},
-		"no-op":             {http.MethodPut, secret(`resourceVersion: "1"`, "a: b"), secret(`resourceVersion: "2"`, "a: b"), ""},
-		"deletion":          {http.MethodDelete, secret("", ""), nil, "Secret/shop/a"},
-		"pending deletion":  {http.MethodDelete, secret("", ""), secret(terminating, ""), "Secret/shop/a"},
-		"repeated deletion": {http.MethodDelete, secret(terminating, ""), secret(terminating, ""), ""},
-		"last finalizer":    {http.MethodPatch, secret(terminating, ""), nil, `{"metadata":{"finalizers":null}}`},
+		"update": {
+			method: http.MethodPut,
+			before: secret(`resourceVersion: "1"`, "a: b"),
+			after:  secret(`resourceVersion: "2"`, "a: c"),
+			want:   `{"data":{"a":"c"}}`,
+		},
+		"no-op": {
+			method: http.MethodPut,
+			before: secret(`resourceVersion: "1"`, "a: b"),
+			after:  secret(`resourceVersion: "2"`, "a: b"),
+			want:   "",
+		},
+		"deletion": {
+			method: http.MethodDelete,
+			before: secret("", ""),
+			want:   "Secret/shop/a",
+		},
+		"pending deletion": {
+			method: http.MethodDelete,
+			before: secret("", ""),
+			after:  secret(terminating, ""),
+			want:   "Secret/shop/a",
+		},
+		"repeated deletion": {
+			method: http.MethodDelete,
+			before: secret(terminating, ""),
+			after:  secret(terminating, ""),
+			want:   "",
+		},
+		"last finalizer": {
+			method: http.MethodPatch,
+			before: secret(terminating, ""),
+			want:   `{"metadata":{"finalizers":null}}`,
+		},
 	} {
+		w := write{
+			method: c.method,
+			kind:   schema.GroupKind{Kind: "Secret"},
+			before: c.before,
+			after:  c.after,
+			uids:   uidExpressions(nil),
+		}
 		got := ""
-		for _, change := range (write{method: c.method, kind: schema.GroupKind{Kind: "Secret"}, before: c.before, after: c.after, uids: uidExpressions(nil)}).changes() {
+		for _, change := range w.changes() {
 			got += change.GetStep().GetDelete() + change.GetStep().GetPatch().GetMerge()
 		}
 		if got != c.want {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("step for the %s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
@@ -48,17 +86,28 @@ func TestACreationKeepsWhatTheClientSentWithExpressionsForUIDs(t *testing.T) {
 		uids:  uidExpressions([]*unstructured.Unstructured{owner}),
 	}
 	change := w.changes()[0]
-	for text, want := range map[string]bool{"kind: Secret": true, "name: a": true, "${cel:": true, "uid-of-p": false, "defaulted": false, "status": false} {
-		if strings.Contains(change.GetCreated(), text) != want || !change.NeedsStep {
-			t.Errorf("%q: %v", text, change)
+	if !change.NeedsStep {
+		t.Error("NeedsStep: got false, want true")
+	}
+	for text, want := range map[string]bool{
+		"kind: Secret": true, "name: a": true, "${cel:": true,
+		"uid-of-p": false, "defaulted": false, "status": false,
+	} {
+		if got := strings.Contains(change.GetCreated(), text); got != want {
+			t.Errorf("the manifest contains %q: got %t, want %t\n%s", text, got, want, change.GetCreated())
 		}
 	}
 }
 
 func TestBothWaysToOrphanDependentsAreRecognized(t *testing.T) {
-	for options, want := range map[string]bool{`{"propagationPolicy":"Orphan"}`: true, `{"orphanDependents": true}`: true, `{"orphanDependents": false}`: false} {
-		if q := (clientRequest{Request: &upstream.Request{Method: http.MethodDelete, Body: []byte(options)}}); q.isOrphaning() != want {
-			t.Error(options)
+	for options, want := range map[string]bool{
+		`{"propagationPolicy":"Orphan"}`: true,
+		`{"orphanDependents": true}`:     true,
+		`{"orphanDependents": false}`:    false,
+	} {
+		q := clientRequest{Request: &upstream.Request{Method: http.MethodDelete, Body: []byte(options)}}
+		if got := q.isOrphaning(); got != want {
+			t.Errorf("isOrphaning with %s: got %t, want %t", options, got, want)
 		}
 	}
 }

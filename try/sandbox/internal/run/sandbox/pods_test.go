@@ -23,7 +23,7 @@ func TestAPollRecursUpToTheConvergencePoint(t *testing.T) {
 			use.sent = append(use.sent, time.Unix(second, 0))
 		}
 		if got := use.isStillRepeated(lastChange, now); got != one.isPoll {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("isStillRepeated for %s: got %t, want %t", name, got, one.isPoll)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestWatchdogExcludesTimeUpToALimit(t *testing.T) {
 				w.exclude(began)
 			}
 			if got := <-expired; got != want {
-				t.Errorf("with %d dumps, it expired after %v, not %v", dumps, got, want)
+				t.Errorf("time until expiry with %d dumps: got %v, want %v", dumps, got, want)
 			}
 		})
 	}

@@ -26,12 +26,16 @@ func TestGivenObjectsAreThoseThatTheUserAppliesOrPatches(t *testing.T) {
 	given := NewGiven(initial, Steps{{requests: []*Request{
 		{verb: patchVerb, kind: kind, name: "patched"}, {verb: deleteVerb, kind: kind, name: "deleted"},
 	}}})
-	for name, want := range map[string]bool{"applied": true, "patched": true, "bundled": false, "deleted": false, "other": false} {
-		if given.Has(object(name, "")) != want {
-			t.Errorf("%s: want %v", name, want)
+	for name, want := range map[string]bool{
+		"applied": true, "patched": true, "bundled": false, "deleted": false, "other": false,
+	} {
+		if got := given.Has(object(name, "")); got != want {
+			t.Errorf("Has(%s): got %t, want %t", name, got, want)
 		}
 	}
-	if !given.Has(object("run-x", "run-")) || given.Has(object("job-x", "job-")) {
-		t.Error("generated names are not recognized by their prefix")
+	for prefix, want := range map[string]bool{"run-": true, "job-": false} {
+		if got := given.Has(object(prefix+"x", prefix)); got != want {
+			t.Errorf("Has with the generateName %s: got %t, want %t", prefix, got, want)
+		}
 	}
 }

@@ -40,10 +40,17 @@ func (s *server) send(method, uri, _ string, body []byte) (int, []byte, error) {
 	}
 }
 
-func expectLines(t *testing.T, got []string, want ...string) {
+func expectLines(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("%s: got %q, want %q", what, got, want)
+	}
+}
+
+func expectEqual[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %#v, want %#v", what, got, want)
 	}
 }
 
@@ -70,9 +77,15 @@ func (f *fixture) Record(w *protocol.WriteRecord) {
 func (f *fixture) Save() { f.history = append(f.history, fmt.Sprint("saved ", f.state.StepsDone)) }
 
 var files = map[string]string{"two.yaml": `
-{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {unset: null}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: a}
+data: {unset: null}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: b}, data: {count: "${cel: string(size(objects))}"}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: b}
+data: {count: "${cel: string(size(objects))}"}
 `}
 
 func newFixture(t *testing.T, steps string, isReference bool) *fixture {
@@ -81,7 +94,12 @@ func newFixture(t *testing.T, steps string, isReference bool) *fixture {
 	fake.Check(t, err)
 	f := &fixture{server: server{codes: map[string]int{}}}
 	f.Progress = NewProgress(planned, RunConfig{
-		State: &f.state, Clock: &f.clock, Horizon: time.Minute, IsReference: isReference, API: f.server.send, Recorder: f,
+		State:       &f.state,
+		Clock:       &f.clock,
+		Horizon:     time.Minute,
+		IsReference: isReference,
+		API:         f.server.send,
+		Recorder:    f,
 		Objects:     func() []*unstructured.Unstructured { return f.objects },
 		Expressions: func() invariant.State { return invariant.State{Objects: f.objects} },
 		OnStep:      func() {},
@@ -96,17 +114,21 @@ func TestStepsBecomeTheRequestsOfKubectl(t *testing.T) {
 		steps {patch {object: "pod/p" merge: '{"status":{}}'}}
 		steps {delete: "namespace/ignored/old"}`, false)
 	f.ApplyEarly(9, func() {})
-	expectLines(t, f.requests,
+	expectLines(t, "requests", f.requests,
 		"PATCH namespaces/shop/configmaps/a", "PATCH namespaces/shop/configmaps/b",
 		"PATCH namespaces/other/pods/p", "PATCH namespaces/other/pods/p/status",
 		"PATCH namespaces/shop/pods/p/status",
 		"DELETE namespaces/old")
-	if strings.Contains(f.bodies[0], "unset") || !strings.Contains(f.bodies[1], `"count":"0"`) {
-		t.Error(f.bodies)
+	if got := f.bodies[0]; strings.Contains(got, "unset") {
+		t.Errorf("first body: got %s, want it without the null field", got)
 	}
-	if f.Left() != 0 || !f.WasEarly() || f.steps.IsDeletion(3) || !f.steps.IsDeletion(4) {
-		t.Errorf("%+v", f.Progress)
+	if got, want := f.bodies[1], `"count":"0"`; !strings.Contains(got, want) {
+		t.Errorf("second body: got %s, want it to contain %s", got, want)
 	}
+	expectEqual(t, "steps left", f.Left(), 0)
+	expectEqual(t, "WasEarly", f.WasEarly(), true)
+	expectEqual(t, "IsDeletion(3)", f.steps.IsDeletion(3), false)
+	expectEqual(t, "IsDeletion(4)", f.steps.IsDeletion(4), true)
 }
 
 func TestAnUnknownKindIsReportedBeforeAnyRun(t *testing.T) {
@@ -117,19 +139,28 @@ func TestAnUnknownKindIsReportedBeforeAnyRun(t *testing.T) {
 
 func TestAStepContinuesAtTheRequestThatFailed(t *testing.T) {
 	f := newFixture(t, `steps {apply: "two.yaml"}`, true)
-	if f.ApplyDue() {
-		t.Error("a step is applied before a convergence point")
-	}
+	expectEqual(t, "ApplyDue before a convergence point", f.ApplyDue(), false)
 	f.Continue()
 	f.codes["b"] = http.StatusInternalServerError
-	if !f.ApplyDue() || f.ApplyDue() || !f.IsOverdue() || !strings.Contains(f.Obstacle(), "webhook") || f.failure != nil {
-		t.Errorf("while the webhook is down: %+v, %v", f.Progress, f.failure)
+	expectEqual(t, "first ApplyDue while the webhook is down", f.ApplyDue(), true)
+	expectEqual(t, "second ApplyDue while the webhook is down", f.ApplyDue(), false)
+	expectEqual(t, "IsOverdue while the webhook is down", f.IsOverdue(), true)
+	if got, want := f.Obstacle(), "webhook"; !strings.Contains(got, want) {
+		t.Errorf("obstacle: got %q, want it to contain %q", got, want)
 	}
+	if f.failure != nil {
+		t.Errorf("failure: got %v, want none", f.failure)
+	}
+
 	clear(f.codes)
-	if !f.ApplyDue() || f.IsOverdue() || f.WasEarly() || f.Obstacle() != "" || !strings.Contains(f.FirstObstacle(), "webhook") {
-		t.Errorf("afterwards: %+v", f.Progress)
+	expectEqual(t, "ApplyDue afterwards", f.ApplyDue(), true)
+	expectEqual(t, "IsOverdue afterwards", f.IsOverdue(), false)
+	expectEqual(t, "WasEarly", f.WasEarly(), false)
+	expectEqual(t, "obstacle afterwards", f.Obstacle(), "")
+	if got, want := f.FirstObstacle(), "webhook"; !strings.Contains(got, want) {
+		t.Errorf("first obstacle: got %q, want it to contain %q", got, want)
 	}
-	expectLines(t, f.history, "0 -> 0.1", "0 -> 1.0")
+	expectLines(t, "history", f.history, "0 -> 0.1", "0 -> 1.0")
 }
 
 func TestARejectedStepIsAnInputErrorOnlyInTheReferenceRun(t *testing.T) {
@@ -137,8 +168,11 @@ func TestARejectedStepIsAnInputErrorOnlyInTheReferenceRun(t *testing.T) {
 		f := newFixture(t, `steps {apply: "two.yaml"}`, isReference)
 		f.codes["a"] = http.StatusUnprocessableEntity
 		f.Continue()
-		if f.ApplyDue() || f.Obstacle() != "rejected" || (f.failure != nil) != isReference {
-			t.Errorf("reference %v: %q, %v", isReference, f.Obstacle(), f.failure)
+		with := fmt.Sprint(" with IsReference=", isReference)
+		expectEqual(t, "ApplyDue"+with, f.ApplyDue(), false)
+		expectEqual(t, "obstacle"+with, f.Obstacle(), "rejected")
+		if (f.failure != nil) != isReference {
+			t.Errorf("failure%s: got %v, want one only in the reference run", with, f.failure)
 		}
 	}
 }
@@ -147,13 +181,10 @@ func TestOnlyAnEarlyDeletionWaitsForItsObject(t *testing.T) {
 	f := newFixture(t, `steps {delete: "pod/p"}`, false)
 	f.codes["p"] = http.StatusNotFound
 	f.ApplyEarly(1, nil)
-	if f.Left() != 1 {
-		t.Error("it has not waited")
-	}
+	expectEqual(t, "steps left after an early deletion", f.Left(), 1)
 	f.Continue()
-	if !f.ApplyDue() || f.Left() != 0 {
-		t.Error("it still waits after a convergence point")
-	}
+	expectEqual(t, "ApplyDue after a convergence point", f.ApplyDue(), true)
+	expectEqual(t, "steps left after a convergence point", f.Left(), 0)
 }
 
 func TestAStepWaitsForATerminatingObjectUnlessItHelpsTheDeletion(t *testing.T) {
@@ -165,17 +196,20 @@ func TestAStepWaitsForATerminatingObjectUnlessItHelpsTheDeletion(t *testing.T) {
 		object *unstructured.Unstructured
 		waits  bool
 	}{
-		{`patch {object: "pod/p" merge: '{"spec":{}}'}`, pod, true},
-		{`patch {object: "pod/q" merge: '{"spec":{}}'}`, pod, false},
-		{`patch {object: "pod/q" merge: '{"spec":{}}'}`, namespace, true},
-		{`patch {object: "pod/p" merge: '{"metadata":{"finalizers":null}}'}`, pod, false},
-		{`delete: "pod/p"`, pod, false},
+		{step: `patch {object: "pod/p" merge: '{"spec":{}}'}`, object: pod, waits: true},
+		{step: `patch {object: "pod/q" merge: '{"spec":{}}'}`, object: pod, waits: false},
+		{step: `patch {object: "pod/q" merge: '{"spec":{}}'}`, object: namespace, waits: true},
+		{step: `patch {object: "pod/p" merge: '{"metadata":{"finalizers":null}}'}`, object: pod, waits: false},
+		{step: `delete: "pod/p"`, object: pod, waits: false},
 	} {
 		f := newFixture(t, "steps {"+c.step+"}", false)
 		f.objects = append(f.objects, c.object)
 		f.Continue()
-		if f.ApplyDue() == c.waits || strings.Contains(f.Obstacle(), "still terminating, with finalizers [f]") != c.waits {
-			t.Errorf("%s with a %s: %q", c.step, c.object.GetKind(), f.Obstacle())
+		name := fmt.Sprintf("%s with a terminating %s", c.step, c.object.GetKind())
+		expectEqual(t, "ApplyDue of "+name, f.ApplyDue(), !c.waits)
+		const obstacle = "still terminating, with finalizers [f]"
+		if got := strings.Contains(f.Obstacle(), obstacle); got != c.waits {
+			t.Errorf("%s: the obstacle %q contains %q: got %t, want %t", name, f.Obstacle(), obstacle, got, c.waits)
 		}
 	}
 }
@@ -187,34 +221,36 @@ func TestAnAdvanceDelaysTheNextStep(t *testing.T) {
 		f.ApplyEarly(2, func() {})
 		f.clock.Elapsed = wait - time.Millisecond
 		f.ApplyDue()
-		expectLines(t, f.history, "saved 1")
+		expectLines(t, "history just before "+wait.String(), f.history, "saved 1")
 		f.clock.Elapsed = wait
 		f.ApplyDue()
-		expectLines(t, f.history, "saved 1", "1 -> 2.0")
+		expectLines(t, "history after "+wait.String(), f.history, "saved 1", "1 -> 2.0")
 	}
 }
 
 func TestMissedStepsThatMustWaitFollowTheNextConvergencePoint(t *testing.T) {
 	f := newFixture(t, `steps {advance: "1h"} steps {delete: "pod/p"}`, false)
 	f.Continue()
-	hasFired := f.ApplyMissed(2, func() {})
+	expectEqual(t, "ApplyMissed", f.ApplyMissed(2, func() {}), true)
 	f.clock.Elapsed = time.Hour
-	if !hasFired || f.ApplyDue() || f.Left() != 1 {
-		t.Errorf("%+v", f.Progress)
-	}
+	expectEqual(t, "ApplyDue after the advance", f.ApplyDue(), false)
+	expectEqual(t, "steps left", f.Left(), 1)
 }
 
 func TestUndoRestoresFieldsOrDeletesANewObject(t *testing.T) {
-	before := fake.Object(`{kind: Secret, metadata: {name: s, namespace: shop, resourceVersion: "1"}, data: {a: old}}`)
-	after := fake.Object(`{kind: Secret, metadata: {name: s, namespace: shop, resourceVersion: "2"}, data: {a: new, b: new}}`)
+	const secret = `
+kind: Secret
+metadata: {name: s, namespace: shop, resourceVersion: %q}
+data: {%s}`
+	before, after := fake.Object(secret, "1", "a: old"), fake.Object(secret, "2", "a: new, b: new")
 	var s server
 	for _, change := range []invariant.Change{{Before: before, After: after}, {After: after}} {
 		q, err := Undo(fake.Kinds{}, change)
 		fake.Check(t, err)
 		q.Send(s.send)
 	}
-	expectLines(t, s.requests, "PATCH namespaces/shop/secrets/s", "DELETE namespaces/shop/secrets/s")
-	expectLines(t, s.bodies[:1], `{"data":{"a":"old","b":null}}`)
+	expectLines(t, "requests", s.requests, "PATCH namespaces/shop/secrets/s", "DELETE namespaces/shop/secrets/s")
+	expectLines(t, "patch", s.bodies[:1], `{"data":{"a":"old","b":null}}`)
 }
 
 func applyInitial(t *testing.T, path string, files map[string]string, s *server) (*Initial, error) {
@@ -232,18 +268,26 @@ func applyInitial(t *testing.T, path string, files map[string]string, s *server)
 func TestInitialObjectsFollowTheirPrerequisitesAndMayWaitForAWebhook(t *testing.T) {
 	s := &server{codes: map[string]int{"p": http.StatusInternalServerError}}
 	in, err := applyInitial(t, "all.yaml", map[string]string{"all.yaml": `
-{apiVersion: v1, kind: Pod, metadata: {name: p}, status: {phase: Running}}
+apiVersion: v1
+kind: Pod
+metadata: {name: p}
+status: {phase: Running}
 ---
-{apiVersion: admissionregistration.k8s.io/v1, kind: Policy, metadata: {name: w}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: Policy
+metadata: {name: w}
 ---
-{apiVersion: v1, kind: ServiceAccount, metadata: {name: a}}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: a}
 `}, s)
 	fake.Check(t, err)
 	clear(s.codes)
 	for _, q := range in.Late() {
 		fake.Check(t, in.Apply(q))
 	}
-	expectLines(t, s.requests, "PATCH namespaces/default", "PATCH namespaces/kube-system", "PATCH namespaces/shop",
+	expectLines(t, "requests", s.requests,
+		"PATCH namespaces/default", "PATCH namespaces/kube-system", "PATCH namespaces/shop",
 		"PATCH namespaces/shop/serviceaccounts/a", "PATCH namespaces/shop/policies/w", "PATCH namespaces/shop/pods/p",
 		"PATCH namespaces/shop/pods/p", "PATCH namespaces/shop/pods/p/status")
 }
@@ -255,7 +299,8 @@ func TestARejectedSampleIsSkippedOnlyInADirectoryWithAnother(t *testing.T) {
 	fake.CheckInputError(t, err, "none of the initial objects is usable")
 	samples["dir/b.yaml"] = "{apiVersion: v1, kind: Pod, metadata: {name: b}}"
 	if in, err := applyInitial(t, "dir", samples, s); err != nil || len(in.input.Skipped) != 1 {
-		t.Errorf("%v, %v", err, in.input.Skipped)
+		t.Errorf("with a usable sample: got the error %v and skipped %v, want no error and one skipped",
+			err, in.input.Skipped)
 	}
 	_, err = applyInitial(t, "dir/a.yaml", samples, s)
 	fake.CheckInputError(t, err, "a.yaml:1: rejected")
@@ -267,8 +312,8 @@ func TestADefinitionIsAwaitedInItsServedVersions(t *testing.T) {
 		"version: v1alpha1": "v1alpha1",
 	} {
 		got := servedResources(fake.Object("{spec: {group: example.dev, names: {plural: tasks}, %s}}", spec))
-		if len(got) != 1 || got[0].String() != "example.dev/"+want+", Resource=tasks" {
-			t.Errorf("%s: %v", spec, got)
+		if want := "example.dev/" + want + ", Resource=tasks"; len(got) != 1 || got[0].String() != want {
+			t.Errorf("resources for %q: got %v, want only %s", spec, got, want)
 		}
 	}
 }
