@@ -406,9 +406,8 @@ func TestASnapshotThatDoesNotRepeatIsAnError(t *testing.T) {
 	count := filepath.Join(c.dir, "count")
 	s := c.script(t, c.start, nil, "echo >>"+count+"; "+postPod("db", serving)+`sleep 15
 		api configmaps -o /dev/null -d '{"metadata": {"name": "run-'$(wc -l <`+count+`)'"}}'`)
-	if again := c.run(t, s.converged[0].Snapshot, nil, "true"); again.failed == nil {
-		t.Errorf("run from the snapshot: got the end %v, want a failure", again.ended)
-	}
+	again := c.run(t, s.converged[0].Snapshot, nil, "true")
+	expectContains(t, "failure of the run from the snapshot", again.failed.GetMessage(), "needs an exact repetition")
 }
 
 func TestClientsWriteAndVerifyData(t *testing.T) {

@@ -456,6 +456,7 @@ func TestFaults(t *testing.T) {
 		t.Run(test.fault, func(t *testing.T) {
 			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
 			expect(t, "writes", writes(s), test.want)
+			expectFired(t, test.fault, s, true)
 			got, want := s.ended.GetReason() == protocol.Ended_TERMINATED, strings.Contains(test.fault, "shutdown")
 			if got != want {
 				t.Errorf("terminated: got %t, want %t\nend: %v\nfailure: %v", got, want, s.ended, s.failed)

@@ -268,6 +268,9 @@ func (s *store) expect(prefix, wanted string) {
 func difference(there, wanted any, path string) string {
 	switch wanted := wanted.(type) {
 	case fields:
+		if len(wanted) == 0 && there == nil {
+			return fmt.Sprintf("%s: got nothing, want an object", path)
+		}
 		for _, name := range slices.Sorted(maps.Keys(wanted)) {
 			if found := difference(at(there, name), wanted[name], path+"."+name); found != "" {
 				return found

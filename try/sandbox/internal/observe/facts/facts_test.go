@@ -137,7 +137,10 @@ func TestAJobHasNoPodsUntilItsStatusCountsOne(t *testing.T) {
 }
 
 func TestGeneratedNames(t *testing.T) {
-	for _, test := range []struct{ manifest, want string }{
+	for _, test := range []struct {
+		manifest, want string
+		isHistory      bool
+	}{
 		{want: "a-*", manifest: `
 apiVersion: v1
 kind: Pod
@@ -150,28 +153,30 @@ metadata: {name: a-0, generateName: a-, labels: {statefulset.kubernetes.io/pod-n
 apiVersion: batch/v1
 kind: Job
 metadata: {name: tick-29984461}`},
-		{want: "a-* false", manifest: `
+		{want: "a-*", manifest: `
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata: {name: a-5d, ownerReferences: [{kind: Deployment, name: a}]}`},
-		{want: "a-* true", manifest: `
+		{want: "a-*", isHistory: true, manifest: `
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata: {ownerReferences: [{kind: Deployment, name: a}]}
 spec: {replicas: 0}`},
-		{want: "a-* true", manifest: `
+		{want: "a-*", isHistory: true, manifest: `
 apiVersion: apps/v1
 kind: ControllerRevision
 metadata: {name: a-5d, ownerReferences: [{kind: StatefulSet, name: a}]}`},
-		{want: " false", manifest: `
+		{want: "", manifest: `
 apiVersion: apps/v1
 kind: ControllerRevision
 metadata: {name: a-5d, ownerReferences: [{kind: SomethingElse, name: a}]}`},
 	} {
 		f := OfObject(parse(t, test.manifest), nil, today)
-		got := fmt.Sprint(f.Generated, " ", f.IsHistory)
-		if f.Generated != test.want && got != test.want {
-			t.Errorf("Generated and IsHistory: got %q, want %q for%s", got, test.want, test.manifest)
+		if f.Generated != test.want {
+			t.Errorf("Generated: got %q, want %q for%s", f.Generated, test.want, test.manifest)
+		}
+		if f.IsHistory != test.isHistory {
+			t.Errorf("IsHistory: got %t, want %t for%s", f.IsHistory, test.isHistory, test.manifest)
 		}
 	}
 }
