@@ -63,6 +63,17 @@ def skips_grant():
         db.run("GRANT USAGE ON SCHEMA sales TO PUBLIC")
 
 
+def claims_by_time():
+    """Claims the due run by moving a timestamp, and does its work in a second transaction."""
+    ensure("ConfigMap", "started")
+    db = Session()
+    if "fixed" in WORDS:
+        db.run("BEGIN")
+    if db.run("UPDATE schedule SET last = now() WHERE last < now() - interval '1 day' RETURNING 1"):
+        db.run("INSERT INTO invoices VALUES (100)")
+    db.run("COMMIT")
+
+
 def sets_password():
     """Unless it is fixed, a second attempt changes the password in the database only."""
     password = os.urandom(8).hex() + "=="  # As in base64, a part is constant.

@@ -91,6 +91,14 @@ class TestPostgres:
         assert "Missing external entry databases.shop.schemas.sales.grants[=U/admin]" in output
         assert 'crashes after "CREATE SCHEMA in the database"' in output
 
+    @pytest.mark.parametrize(("form", "code"), [
+        ("faulty", 1), pytest.param("fixed", 0, marks=pytest.mark.nightly)])
+    def test_a_crash_follows_the_commit_of_a_mere_timestamp(self, stopgap, form, code):
+        output = stopgap(code, "try", "claims_by_time", postgres(setup="""
+            CREATE TABLE schedule AS SELECT timestamptz '2000-01-01' AS last;
+            CREATE TABLE invoices (amount int)"""), form)
+        assert ("Missing external entry" in output) == (form == "faulty")
+
     @pytest.mark.nightly
     def test_a_password_must_match_its_secret(self, stopgap):
         settings = postgres(setup="CREATE USER app")

@@ -8,6 +8,20 @@
 #include "try/state/targets.h"
 
 namespace try_ {
+namespace {
+
+// Returns whether the crash follows a write that has changed only values that states omit, such as
+// a timestamp. The next process may still read them: "the last run was just now".
+bool FollowsMaskedChange(const Segment& crash, SnapshotStore& snapshots) {
+  if (EndsConverged(crash)) return false;
+  const size_t last = crash.writes - 1;
+  const WriteRecord& write = crash.record->writes[last];
+  const bool is_own = write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
+  return is_own && IsSignificant(write) &&
+         snapshots.Get(StateBefore(crash, last)).key == snapshots.Get(write.snapshot()).key;
+}
+
+}  // namespace
 
 Plan::Plan(const Reference& reference, Session& session)
     : planner_(session.snapshots(), PlannerOptionsOf(session)),
@@ -69,11 +83,14 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   const auto hit =
       absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });
   const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
+  // In other runs, equal states must merge, or the search would never end.
+  const bool is_reference = whole.record == &reference_;
   for (const Segment& crash : CrashesOf(whole, snapshots_)) {
     history.back() = crash;
     if (crash.writes < before_fault) continue;
     const bool is_new_state = states_.insert(KeyOf(history)).second;
-    if (is_new_state) Continue(history, runs);
+    if (is_new_state || (is_reference && FollowsMaskedChange(crash, snapshots_)))
+      Continue(history, runs);
   }
 }
 
