@@ -76,11 +76,13 @@ def claims_by_time():
 
 def sets_password():
     """Unless it is fixed, a second attempt changes the password in the database only."""
-    password = os.urandom(8).hex() + "=="  # As in base64, a part is constant.
-    secret = ensure("Secret", "login", data={"password": encoded(password)})
+    # As in base64, a part of the password is constant.
+    before, after = ("postgres://app:", "%3D%3D@db/shop") if "url" in WORDS else ("", "==")
+    random = os.urandom(8).hex()
+    secret = ensure("Secret", "login", data={"password": encoded(before + random + after)})
     if "fixed" in WORDS:
-        password = decoded(secret["data"]["password"])
-    Session(host="localhost").run(f"ALTER USER app PASSWORD '{password}'")
+        random = decoded(secret["data"]["password"]).removeprefix(before).removesuffix(after)
+    Session(host="localhost").run(f"ALTER USER app PASSWORD '{random}=='")
 
 
 def repeats_harmlessly():

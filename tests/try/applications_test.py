@@ -100,10 +100,11 @@ class TestPostgres:
         assert ("Missing external entry" in output) == (form == "faulty")
 
     @pytest.mark.nightly
-    def test_a_password_must_match_its_secret(self, stopgap):
+    @pytest.mark.parametrize("form", ["alone", "url"])
+    def test_a_password_must_match_its_secret(self, stopgap, form):
         settings = postgres(setup="CREATE USER app")
-        assert "does not match" in stopgap(1, "try", "sets_password", settings)
-        stopgap(0, "try", "sets_password", settings | {"faults": ["default"]}, "fixed")
+        assert "does not match" in stopgap(1, "try", "sets_password", settings, form)
+        stopgap(0, "try", "sets_password", settings | {"faults": ["default"]}, form, "fixed")
 
     def test_a_login_needs_the_given_password_and_port(self, stopgap):
         def logs_in_with(password):

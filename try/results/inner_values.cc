@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "try/oracles/json.h"
 #include "try/results/environment.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {
@@ -68,18 +69,6 @@ void AddUnquotedValues(absl::string_view line, Candidates& values) {
     if (absl::StrContains(":=>[,", before.back()) || before == "-" || absl::EndsWith(before, "://"))
       AddLeadingValue(line.substr(at), values);
   }
-}
-
-std::string PercentDecoded(const std::string& text) {
-  std::string decoded;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const bool is_escape = text[at] == '%' && at + 2 < text.size() &&
-                           absl::ascii_isxdigit(text[at + 1]) && absl::ascii_isxdigit(text[at + 2]);
-    decoded +=
-        is_escape ? static_cast<char>(std::stoi(text.substr(at + 1, 2), nullptr, 16)) : text[at];
-    if (is_escape) at += 2;
-  }
-  return decoded;
 }
 
 // Adds the text that `value` encodes in base64, if there is one.

@@ -44,6 +44,18 @@ std::string WithWord(const std::string& text, const std::string& word,
   return out.append(text, copied, std::string::npos);
 }
 
+std::string PercentDecoded(const std::string& text) {
+  std::string decoded;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const bool is_escape = text[at] == '%' && at + 2 < text.size() &&
+                           absl::ascii_isxdigit(text[at + 1]) && absl::ascii_isxdigit(text[at + 2]);
+    decoded +=
+        is_escape ? static_cast<char>(std::stoi(text.substr(at + 1, 2), nullptr, 16)) : text[at];
+    if (is_escape) at += 2;
+  }
+  return decoded;
+}
+
 std::string Dashed(std::string address) {
   absl::c_replace(address, '.', '-');
   return address;

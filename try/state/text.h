@@ -27,6 +27,9 @@ std::string WithWord(const std::string& text, const std::string& word,
 // Returns whether `text` has such an occurrence. `word` must not be empty.
 bool HasWord(const std::string& text, const std::string& word);
 
+// Replaces each %XX with its byte.
+std::string PercentDecoded(const std::string& text);
+
 // Returns an IP address as it appears in a Pod's DNS name: 10-1-2-3.
 std::string Dashed(std::string address);
 

@@ -19,6 +19,7 @@
 #include "absl/strings/strip.h"
 #include "try/oracles/json.h"
 #include "try/state/entries.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {
@@ -80,16 +81,29 @@ ValuesByPlace ValuesIn(const Snapshot& state, std::map<std::string, Texts> Conte
   return places;
 }
 
-// Returns the forms of a fresh value at `place`, and of each text in which it is the only one. A
-// digest also covers the constant part of a password, such as the padding of base64.
+// Returns the word of a masked text that has its fresh value, such as the password of a URL.
+std::string WordWithFreshValue(const std::string& text) {
+  const size_t at = text.find(kRandom);
+  if (at == text.npos) return "";
+  const size_t begin = text.find_last_of(" \n\"';&:=", at) + 1;
+  return text.substr(begin, text.find_first_of(" \n\"';&@", at) - begin);
+}
+
+// Returns the forms of a fresh value at `place`, and of each text in which it is the only one, and
+// of its word there. A digest also covers the constant part of a password, such as the padding of
+// base64.
 Texts FormsAt(const Place& place, const std::string& value, const Snapshot& state) {
   Texts forms = FormsOf(value);
   for (const auto& [subject, object] : state.objects) {
     if (object->family != place.subject) continue;
     const auto symbols = object->symbols.find(place.path);
     if (symbols == object->symbols.end() || symbols->second != Texts{value}) continue;
-    const std::string whole = absl::StrReplaceAll(object->Text(place.path), {{kRandom, value}});
-    if (!whole.empty() && whole != value) forms.merge(FormsOf(whole));
+    const std::string masked = object->Text(place.path);
+    const std::string whole = absl::StrReplaceAll(masked, {{kRandom, value}});
+    const std::string word = absl::StrReplaceAll(WordWithFreshValue(masked), {{kRandom, value}});
+    for (const std::string& text : Texts{whole, word, PercentDecoded(word)}) {
+      if (!text.empty() && text != value) forms.merge(FormsOf(text));
+    }
   }
   return forms;
 }
