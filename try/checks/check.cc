@@ -180,6 +180,11 @@ constexpr auto kChecks = std::to_array<Check>({
      .title = "$field does not match $expected",
      .meaning = "A generated value is no longer contained in another field, plain, in base64 or as "
                 "a digest."},
+    {.kind = CheckKind::kShared,
+     .name = "shared",
+     .oracle = OracleKind::kState,
+     .title = "$field has the generated value of $expected",
+     .meaning = "Two fields contain one generated value, but different ones in the reference run."},
     {.kind = CheckKind::kKept,
      .name = "kept",
      .oracle = OracleKind::kEffects,

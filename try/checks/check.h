@@ -59,6 +59,7 @@ enum class CheckKind : uint8_t {
   kExtra,
   kRolled,
   kCopy,
+  kShared,
   kKept,
   kOmitted,
   kField,

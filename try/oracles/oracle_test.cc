@@ -537,6 +537,19 @@ TEST_F(OracleTest, RandomValuesStayAndAgree) {
   EXPECT_EQ(Errors({{good}, {good}}), Kinds(2, kKept));
 }
 
+TEST_F(OracleTest, TwoAccountsWithOnePasswordAreAWarning) {
+  const auto passwords = [](const std::string& admin, const std::string& reader) {
+    return Script{{State{Make("Secret", "'data':{'p':'" + admin + "'}", 1, "admin"),
+                         Make("Secret", "'data':{'p':'" + reader + "'}", 1, "reader")}}};
+  };
+  Learn(passwords("$64A", "$64B"));
+  EXPECT_EQ(Errors(passwords("$64B", "$64A")), Kinds());
+  EXPECT_THAT(warnings_, testing::IsEmpty());
+  EXPECT_EQ(Errors(passwords("$64A", "$64A")), Kinds());
+  ASSERT_EQ(warnings_.size(), 1u);
+  EXPECT_EQ(warnings_[0].kind, kShared);
+}
+
 TEST_F(OracleTest, PasswordAgreesWithExternalAccountOfAnyName) {
   const std::string secret = Make("Secret", "'data':{'p':'$64A'}");
   Learn(Script{{State{secret, "{'operator':'$A'}"}}});

@@ -84,6 +84,8 @@ std::string ActualOf(const Difference& difference) {
                         one.expected.empty() ? "no value" : one.expected);
   } else if (one.kind == CheckKind::kCopy) {
     text = "it differs from " + one.expected;
+  } else if (one.kind == CheckKind::kShared) {
+    text = "they differ in the reference run";
   } else if (OracleOf(one) == OracleKind::kEffects && !text.empty()) {
     text = absl::StrCat(text, text == "1" ? " time" : " times", ", expected ", one.expected);
   } else if (text.empty() && (one.kind == CheckKind::kMissing || one.kind == CheckKind::kExtra)) {

@@ -132,7 +132,8 @@ bool IsUndone(const Difference& one, const Course& failing, const Course& refere
 // Returns the index of the reference run's state after the write that the history lacks, if any.
 std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
                                   const Course& reference) {
-  const bool can_be_outdated = OracleOf(one) == OracleKind::kState && one.kind != kCopy;
+  const bool can_be_outdated =
+      OracleOf(one) == OracleKind::kState && one.kind != kCopy && one.kind != kShared;
   if (!IsDeficit(one) && !can_be_outdated) return std::nullopt;
   if (IsUndone(one, failing, reference)) return std::nullopt;
   const std::string wrong = Probe(*failing.states.back(), one);

@@ -108,14 +108,36 @@ Texts FormsAt(const Place& place, const std::string& value, const Snapshot& stat
   return forms;
 }
 
+// Checks that no field has taken the fresh value of another, as a Secret with the credentials of
+// another account has. Each pair of fields is reported once.
+void AddSharedValues(const Snapshot& expected, const std::map<Copy, size_t>& usual_copies,
+                     const std::map<Copy, size_t>& copies, Differences& differences) {
+  const ValuesByPlace usual = ValuesIn(expected, &Content::symbols);
+  std::set<Copy> reported;
+  for (const auto& [copy, count] : copies) {
+    const auto& [source, holder] = copy;
+    if (!holder || !usual.contains(source) || !usual.contains(*holder)) continue;
+    const Copy reverse = {*holder, source};
+    if (usual_copies.contains(copy) || usual_copies.contains(reverse) || reported.contains(reverse))
+      continue;
+    reported.insert(copy);
+    differences.push_back({.kind = kShared,
+                           .object = holder->subject,
+                           .field = holder->path,
+                           .expected = TitleOf(source.subject) + " " + source.path});
+  }
+}
+
 // Checks that each fresh value still equals its copies. A field that is absent is another check's
 // difference, and two fields that should hold each other's value are reported once.
 void CompareCopies(const Snapshot& expected, const Snapshot& found, Differences& differences) {
+  const std::map<Copy, size_t> usual_counts = CopiesIn(expected);
   std::map<Copy, size_t> counts = CopiesIn(found);
+  AddSharedValues(expected, usual_counts, counts, differences);
   ValuesByPlace present = ValuesIn(found, &Content::symbols);
   present.merge(ValuesIn(found, &Content::versions));
   std::set<Copy> reported;
-  for (const auto& [copy, count] : CopiesIn(expected)) {
+  for (const auto& [copy, count] : usual_counts) {
     const auto& [source, holder] = copy;
     const bool are_present = present.contains(source) && (!holder || present.contains(*holder));
     const bool is_reported = holder && reported.contains({*holder, source});

@@ -159,10 +159,10 @@ rules:
       fault: &cluster-faults [{kind: [pods, nodes, api-outage]}]
     action: ignore
     reason: It records where Pods run, or when and how often a Lease was taken.
-  - match: {check: [field, order, copy], field: [spec, data, binaryData], fault: *cluster-faults}
+  - match: {check: [field, order, copy, shared], field: [spec, data, binaryData], fault: *cluster-faults}
     action: warn
     reason: A setting stays different after the repair. A rule of yours can decide.
-  - match: {check: [field, order, copy], fault: *cluster-faults}
+  - match: {check: [field, order, copy, shared], fault: *cluster-faults}
     action: ignore
     reason: A status, metadata or the application's own state may record a repair.
 
@@ -219,8 +219,8 @@ rules:
     action: fail
     reason: A level-triggered controller derives a size from the current spec.
   - match:
-      check: [missing, extra, field, order, copy, omitted, deleted, replaced, rolled, kept, late,
-              keeps-changing, stops-changing]
+      check: [missing, extra, field, order, copy, shared, omitted, deleted, replaced, rolled, kept,
+              late, keeps-changing, stops-changing]
       when: [other-path]
     action: ignore
     reason: It depends on the path to this state.
@@ -306,6 +306,9 @@ rules:
   - match: {check: [repeated], object: *stateless}
     action: warn
     reason: A stateless object for one tick of a timer runs nothing.
+  - match: {check: [shared]}
+    action: warn
+    reason: A recovery may reuse a value that it has generated. A rule of yours can decide.
   - match: {check: [late]}
     action: warn
     reason: A long back-off is a valid choice.

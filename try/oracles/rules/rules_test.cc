@@ -120,6 +120,7 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "App", "status.revision", {kRevision}, "downtime"},
       {kWarn, kField, "ConfigMap", "data.version", {kRevision}, "downtime"},
       {kFail, kField, "App", "spec.revision", {kRevision}, "downtime"},
+      {kWarn, kShared, "Secret", "data.token", {}, "crash"},
       {kWarn, kField, "App", "status.starts", {kCumulative}, "crash"},
       {kIgnore, kDeleted, "ReplicaSet", "", {}, "crash"},
       {kWarn, kDeleted, "Job", "", {}, "crash"},
