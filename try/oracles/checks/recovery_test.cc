@@ -307,6 +307,15 @@ TEST_F(RecoveryTest, AReplacementWithAnUnrelatedNameIsAWarning) {
   });
 }
 
+TEST_F(RecoveryTest, AFenceThatIsNeverLiftedIsAWarning) {
+  Expect("warning: NetworkPolicy fence", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("NetworkPolicy/fence", "");
+    if (!c.has_bug()) c.Delete("NetworkPolicy/fence");
+  });
+}
+
 TEST_F(RecoveryTest, ReadyPodsAreCountedForEachOwner) {
   Expect("bug: App main keeps too few ready Pods", eviction_, [](Cluster& c) {
     c.Install();

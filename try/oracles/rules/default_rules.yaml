@@ -66,9 +66,15 @@ rules:
   - match: {check: [verify, blocked, repeated], when: [no-copy]}
     action: ignore
     reason: Data is gone once all Pods of a group are lost, but no Pod has a persistent volume.
+  - match: {check: [extra], when: [unrelated], object: [ConfigMap, Secret, Job, Pod]}
+    action: ignore
+    reason: A live resource may keep the records and the finished work of a repair.
+  - match: {check: [extra], when: [unrelated]}
+    action: warn
+    reason: It may be a measure of the repair that was never lifted.
   - match: {when: [unrelated]}
     action: ignore
-    reason: A live resource may keep records of a repair.
+    reason: A repair may create objects of its own, and delete them again.
   - match: {when: [kept-data]}
     action: warn
     reason: The member that has failed is rebuilt, while a volume still has the data.

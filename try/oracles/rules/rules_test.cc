@@ -50,6 +50,8 @@ std::vector<RuleExample> RuleExamples() {
       {kIgnore, kVerify, "cluster", "", {kNoCopy}, "lost-pods"},
       {kFail, kUnmetCondition, "App", "", {kNoCopy}, "lost-pods"},
       {kIgnore, kExtra, "ConfigMap", "", {kUnrelated}, "lost-pods"},
+      {kWarn, kExtra, "NetworkPolicy", "", {kUnrelated}, "lost-pods"},
+      {kIgnore, kDeleted, "NetworkPolicy", "", {kUnrelated}, "lost-pods"},
       {kWarn, kDeleted, "PersistentVolumeClaim", "", {kKeptData}, "evicted-pod"},
       {kWarn, kExtra, "external", "members.db-0", {kNamesPod}, "lost-node"},
       {kIgnore, kRepeated, "Job", "", {kNamesPod}, "evicted-pod"},
