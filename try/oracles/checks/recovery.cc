@@ -259,6 +259,29 @@ bool FollowsPods(Difference one, const Snapshot& expected, const Snapshot& found
   return !loses_member && HasMoved(one, expected, found);
 }
 
+// Adds each setting that still names a Pod which has failed since. The comparison of the states
+// misses it, because the setting has the text of the reference run.
+void AddSettingsOfFailedPods(const Snapshot& expected, const Snapshot& found,
+                             Differences& differences) {
+  for (const auto& [pod, now] : found.objects) {
+    const Object* usual = expected.Find(pod);
+    if (usual == nullptr || !IsReadyPod(*usual) || now->Text("status.phase") != "Failed") continue;
+    for (const auto& [subject, holder] : found.objects) {
+      const Object* same = expected.Find(subject);
+      if (same == nullptr || subject.kind == "Pod") continue;
+      for (const auto& [path, value] : holder->fields) {
+        const bool is_unchanged_setting = IsSetting(path) && same->Text(path) == value.text;
+        if (!is_unchanged_setting || !HasWord(value.text, pod.name)) continue;
+        differences.push_back({.kind = kField,
+                               .object = subject,
+                               .field = path,
+                               .expected = "a running Pod",
+                               .found = "the failed " + TitleOf(now->family)});
+      }
+    }
+  }
+}
+
 // Compares the settings of each successor under another name with those of its predecessor.
 Differences CompareSuccessors(const Snapshot& expected, const Snapshot& found) {
   const Succession succession(expected, found);
@@ -538,6 +561,7 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
     if (FollowsPods(one, *expected.state, *stage.state)) one.when.insert(Qualifier::kMoved);
   }
   Append(CompareSuccessors(*expected.state, *stage.state), differences);
+  AddSettingsOfFailedPods(*expected.state, *stage.state, differences);
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
     const Differences beyond = CompareStates(*undone->state, *stage.state);

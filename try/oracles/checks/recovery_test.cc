@@ -316,6 +316,22 @@ TEST_F(RecoveryTest, AFenceThatIsNeverLiftedIsAWarning) {
   });
 }
 
+TEST_F(RecoveryTest, ARoleThatStaysWithAFailedPodIsAWarning) {
+  for (const std::string usual_leader : {"db-0", "db-1"}) {
+    Expect("ConfigMap routing", eviction_, [&](Cluster& c) {
+      const auto elect = [&](const std::string& pod) {
+        c.Put("ConfigMap/routing", "'data':{'leader':'" + pod + "'}");
+      };
+      elect(c.has_fault() ? "db-0" : usual_leader);
+      c.Install();
+      if (!c.Hit("db-0")) return;
+      c.Put("Pod/db-0", "'status':{'phase':'Failed','conditions':null}", kBuiltIn);
+      c.StartPod("db-2");
+      if (!c.has_bug()) elect("db-2");
+    });
+  }
+}
+
 TEST_F(RecoveryTest, ReadyPodsAreCountedForEachOwner) {
   Expect("bug: App main keeps too few ready Pods", eviction_, [](Cluster& c) {
     c.Install();

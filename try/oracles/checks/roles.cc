@@ -14,11 +14,12 @@ namespace {
 
 using PathsAndValues = std::multiset<std::pair<std::string, std::string>>;
 
-// A Pod that no longer exists keeps its name, so a stale reference to it remains a difference.
+// A Pod that has failed or is gone keeps its name, so a stale reference to it remains a difference.
 std::map<std::string, std::string> PlaceholdersForPodsIn(const Snapshot& state) {
   std::map<std::string, std::string> placeholders;
   for (const auto& [subject, object] : state.objects) {
-    if (subject.kind == "Pod") placeholders[subject.name] = "<Pod>";
+    if (subject.kind == "Pod" && object->Text("status.phase") != "Failed")
+      placeholders[subject.name] = "<Pod>";
   }
   return placeholders;
 }
