@@ -617,6 +617,15 @@ TEST_F(OracleTest, AnEstablishedEntryMayChangeButMustNotVanish) {
   }
 }
 
+TEST_F(OracleTest, AFurtherItemDeletesNoFieldOfAnother) {
+  const State one = {"{'tokens':[{'team':'ops'}]}"};
+  const State two = {"{'tokens':[{'audit':true},{'team':'ops'}]}"};
+  const State other = {"{'tokens':[{'audit':true}]}"};
+  Learn({{one}, {one}});
+  EXPECT_EQ(Errors({{one}, {two, one}}), Kinds());
+  EXPECT_EQ(Errors({{one}, {other, one}}), Kinds{kDeleted});
+}
+
 TEST_F(OracleTest, AnEntryMayGoAndReturnWithItsPod) {
   const std::string before = Make("Pod", "", 1, "db-0"), after = Make("Pod", "", 2, "db-0");
   const std::string both = "{'db-0':1,'db-1':1}";

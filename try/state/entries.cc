@@ -1,6 +1,7 @@
 #include "try/state/entries.h"
 
 #include <map>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -16,6 +17,12 @@ std::map<std::string, size_t> ChildCountsOf(const Texts& entries) {
   std::map<std::string, size_t> counts;
   for (const std::string& entry : entries) ++counts[ParentEntryOf(entry)];
   return counts;
+}
+
+std::multiset<std::string> WithoutItemNumbers(const Texts& entries) {
+  std::multiset<std::string> paths;
+  for (const std::string& entry : entries) paths.insert(GenericPath(entry));
+  return paths;
 }
 
 }  // namespace
@@ -52,9 +59,13 @@ Texts EntriesOnlyIn(const Snapshot& state, const Snapshot& other) {
   if (state.Find(ExternalState()) == other.Find(ExternalState())) return {};
   const Texts own = EntriesIn(state), others = EntriesIn(other);
   auto own_counts = ChildCountsOf(own), other_counts = ChildCountsOf(others);
+  const auto own_paths = WithoutItemNumbers(own), other_paths = WithoutItemNumbers(others);
   Texts entries;
   for (const std::string& entry : own) {
     if (others.contains(entry)) continue;
+    // Items without a key are numbered by their content, so a further one renumbers the others.
+    const std::string path = GenericPath(entry);
+    if (own_paths.count(path) <= other_paths.count(path)) continue;
     const std::string list = ParentEntryOf(entry);
     const bool is_plain_item = entry.ends_with(']') && own_counts[entry] == 0;
     if (!is_plain_item || own_counts[list] > other_counts[list]) entries.insert(entry);

@@ -19,7 +19,8 @@ Texts EntriesIn(const Snapshot& state);
 std::string ParentEntryOf(const std::string& path);
 
 // Returns the entries that `state` has and `other` lacks. An item of a list counts only if its list
-// is longer than in `other`; otherwise it has merely changed.
+// is longer than in `other`; otherwise it has merely changed. Likewise, a field of a numbered item
+// counts only if more items have it.
 Texts EntriesOnlyIn(const Snapshot& state, const Snapshot& other);
 
 // Returns the entries by which a person would name `entries`. That is vms.a for vms, vms.a and
