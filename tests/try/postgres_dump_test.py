@@ -23,6 +23,9 @@ OBJECTS = """
     UPDATE firms SET parent = id;
     INSERT INTO teams (firm) SELECT id FROM firms ORDER BY name;
     INSERT INTO members SELECT min(id) FROM teams;
+    CREATE TABLE tenants (id bigint);
+    CREATE SEQUENCE tenant_ids OWNED BY tenants.id;
+    INSERT INTO tenants VALUES (setval('tenant_ids', txid_current()));
     CREATE TABLE whole (n int) PARTITION BY LIST (n);
     CREATE TABLE part (n int);
     CREATE VIEW one AS SELECT 1;

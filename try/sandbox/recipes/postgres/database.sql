@@ -104,6 +104,9 @@ BEGIN
       SELECT adrelid, adnum FROM pg_attrdef a JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = a.oid
       WHERE refobjid IN (SELECT seqrelid FROM pg_sequence)
       UNION
+      SELECT refobjid, refobjsubid::smallint FROM pg_depend  -- OWNED BY, for statements that call nextval.
+      WHERE classid = 'pg_class'::regclass AND deptype = 'a' AND objid IN (SELECT seqrelid FROM pg_sequence)
+      UNION
       SELECT conrelid, conkey[array_position(confkey, number)]
       FROM columns JOIN pg_constraint ON confrelid = table_oid AND number = ANY (confkey))
     SELECT jsonb_object_agg(attrelid, names::text) INTO numbered
