@@ -48,6 +48,11 @@ class TestDependency:
         output = stopgap(2, "try", "gives_advice", {"dependency": "sleep 100; echo full; exit 7"})
         assert "dependency exited with code 7: full" in output
 
+    def test_a_server_that_dies_below_its_command_is_an_error(self, stopgap):
+        command = f"{PROGRAM} server & sleep 100; kill $!; exec sleep infinity"
+        output = stopgap(2, "try", "gives_advice", {"dependency": command})
+        assert "dependency no longer listens at 127.0.0.1:8000" in output
+
     @pytest.mark.nightly
     def test_real_time_does_not_lose_the_data_silently(self, stopgap):
         settings = {"dependency": f"exec {PROGRAM} server", "real-time": True, "real-horizon": "1s"}

@@ -3,6 +3,8 @@ package stubs
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
+	"slices"
 	"strings"
 
 	"stopgap.dev/sandbox/internal/host/lockstep"
@@ -36,6 +38,18 @@ func (d *dependency) title() string {
 		return postgresTitle
 	}
 	return "the dependency"
+}
+
+// checkListening fails if the server has died below its command, as in `server & sleep infinity`. Call it during a run.
+func (d *dependency) checkListening() error {
+	if len(d.addresses) == 0 {
+		return nil
+	}
+	isOwn := func(address netip.AddrPort) bool { return slices.Contains(d.addresses, address) }
+	if !slices.ContainsFunc(process.ListeningAddresses(), isOwn) {
+		return protocol.InputErrorf("%s no longer listens at %v: %s", d.setting, d.addresses[0], d.lastOutput())
+	}
+	return nil
 }
 
 // dumpFailure prefers the exit of the server, which is the cause.

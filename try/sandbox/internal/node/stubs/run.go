@@ -184,7 +184,7 @@ func (r *Run) Poll(isRequired bool) bool {
 func (r *Run) Supervise() bool {
 	s := r.stubs
 	hasApp := s.app != nil || s.rest != nil
-	if !r.check(s.CheckAlive()) {
+	if !r.check(s.CheckAlive()) || !r.check(s.dependency.checkListening()) {
 		return true
 	}
 	hasChanged := r.hasWrittenObject() || ((hasApp || s.hasPodStub) && s.haveFilesChanged())
