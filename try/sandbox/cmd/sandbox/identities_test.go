@@ -65,6 +65,11 @@ func TestTokensOfPods(t *testing.T) {
 			stubbed+"review $old results; review $token results")
 		expect(t, "output", got, []string{"a", "rejected", "rejected", "rejected", "a"})
 	})
+	t.Run("a review has no real time", func(t *testing.T) {
+		got := output(t, `curl -s -H 'Content-Type: application/json' -d '{"spec": {"token": "x"}}' `+
+			`127.0.0.1:16443/apis/authentication.k8s.io/v1/tokenreviews | grep -o 'TokenReview\|managedFields'`)
+		expect(t, "output", got, []string{"TokenReview"})
+	})
 	t.Run("it follows restores and outlasts a jump of the clock", func(t *testing.T) {
 		first := c.script(t, c.start, nil, stubbed+"echo $token").ended
 		review := "review " + first.Output[0] + " results"

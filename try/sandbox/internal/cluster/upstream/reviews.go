@@ -2,8 +2,12 @@ package upstream
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
 	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	"k8s.io/client-go/kubernetes/scheme"
 )
 
 func (q *Request) isTokenReview() bool {
@@ -21,5 +25,19 @@ func (c *Client) reviewToken(q Request) *Response {
 	}
 	response := c.execute(&q, c.send).response
 	response.Body = bytes.Replace(response.Body, []byte(fresh), []byte(token), 1)
-	return response
+	return withoutManagedFields(response)
+}
+
+// withoutManagedFields returns a TokenReview in JSON without these fields, which have the real time, and any other
+// response as it is.
+func withoutManagedFields(response *Response) *Response {
+	decoded, kind, err := scheme.Codecs.UniversalDeserializer().Decode(response.Body, nil, nil)
+	review, isReview := decoded.(*authenticationv1.TokenReview)
+	if err != nil || !isReview {
+		return response
+	}
+	review.SetGroupVersionKind(*kind)
+	review.ManagedFields = nil
+	body, _ := json.Marshal(review) // it has just been decoded
+	return &Response{Code: response.Code, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}
 }
