@@ -70,6 +70,15 @@ func TestTokensOfPods(t *testing.T) {
 			`127.0.0.1:16443/apis/authentication.k8s.io/v1/tokenreviews | grep -o 'TokenReview\|managedFields'`)
 		expect(t, "output", got, []string{"TokenReview"})
 	})
+	t.Run("a review has the UID of the ServiceAccount", func(t *testing.T) {
+		got := output(t, stubbed+`uid() { tr -d ' \n' | grep -oP '"uid":"\K[^"]*'; }
+			api serviceaccounts/default | uid
+			curl -s --json '{"spec": {"token": "'$token'", "audiences": ["results"]}}' \
+				127.0.0.1:16443/apis/authentication.k8s.io/v1/tokenreviews | uid`)
+		if len(got) != 2 || got[0] != got[1] {
+			t.Errorf("UIDs of the ServiceAccount and of the review's user: got %q, want two equal ones", got)
+		}
+	})
 	t.Run("it follows restores and outlasts a jump of the clock", func(t *testing.T) {
 		first := c.script(t, c.start, nil, stubbed+"echo $token").ended
 		review := "review " + first.Output[0] + " results"

@@ -125,7 +125,8 @@ func (c *Client) normalize(one *call, response *Response) *Response {
 	if isDiscovery(one.URI) && response.Code == http.StatusOK {
 		response.Body = sortDiscovery(response.Body)
 	}
-	if one.Method == http.MethodPost && one.replaced == nil { // a dry run or an error may show them too
+	// A dry run or an error may show them too. The UIDs in a TokenReview are those of stored objects.
+	if one.Method == http.MethodPost && one.replaced == nil && !one.isTokenReview() {
 		one.replaceUnstored(response)
 	}
 	response.Body = one.replace(response.Body)
