@@ -58,6 +58,15 @@ func TestAnItemIsStoredUnderEachOfItsKeys(t *testing.T) {
 		GET /v1/users/1000001/keys/k -> 404`)
 }
 
+func TestAnErrorHasBothUsualFields(t *testing.T) {
+	api, err := New(&protocol.RestApi{}, nil, time.Now)
+	fake.Check(t, err)
+	got := string(api.Serve(Request{Method: "GET", URL: &url.URL{Path: "/zones/a"}}).Body)
+	if want := `{"error":"Not Found","message":"Not Found"}`; got != want {
+		t.Errorf("body for a missing item: got %s, want %s", got, want)
+	}
+}
+
 func TestAPutStoresAnyBody(t *testing.T) {
 	converse(t, ``, `
 		PUT /hosts/%2f -> 201 {}

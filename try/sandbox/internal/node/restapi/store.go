@@ -34,8 +34,9 @@ type result struct {
 	problem, emptyList string // as in Response
 }
 
+// failure has the two fields from which clients usually read an error.
 func failure(code int, problem string) result {
-	return result{code: code, value: object{"message": http.StatusText(code)}, problem: problem}
+	return result{code: code, value: object{"error": http.StatusText(code), "message": http.StatusText(code)}, problem: problem}
 }
 
 type store struct {
