@@ -138,7 +138,7 @@ std::string GateVerdict(const GateReport& report) {
   for (const ScenarioReport& scenario : report.scenarios()) scripts += scenario.scripts_skipped();
   if (scripts > 0)
     absl::StrAppend(&line, "; skipped ", Plural(scripts, "what-if script"), " for other designs");
-  if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for all)";
+  if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for more)";
   return line;
 }
 
