@@ -17,7 +17,7 @@ namespace try_ {
 // What a run may omit. Each level includes those before it. protocol::RunRequest has the rules.
 enum class Shortcuts : uint8_t {
   kNone,
-  kLearned,    // It uses the reference run's `longest_wait_ms` and `locks`.
+  kLearned,    // It uses the reference run's `longest_wait_ms`, `locks` and `known_commits`.
   kLongJumps,  // Jumps grow while the controller is silent.
   kCut,        // See `may_be_cut`.
 };
@@ -74,6 +74,8 @@ struct RunRecord {
   bool polls_when_idle = false;    // See protocol::Ended.
   bool has_silent_timers = false;  // See protocol::Ended.
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
+  std::string known_commits = {};             // See protocol::Ended.
+  bool was_mispredicted = false;              // It had to be repeated without known commits.
   bool fault_fired = false;                   // Whether the requested fault was injected.
   std::string fault_obstacle = {};            // See protocol::Ended.
   int64_t horizon_ms = 0;                     // See protocol::Ended.

@@ -39,7 +39,8 @@ std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measure
   }
   const int64_t wait_ms = measured.longest_wait_ms.empty() ? 0 : measured.longest_wait_ms[0];
   return absl::StrCat(opened.snapshot(), "\n", absl::StrJoin(opened.webhooks(), " "), "\n", wait_ms,
-                      "\n", absl::StrJoin(measured.locks, " "), "\n", views);
+                      "\n", absl::StrJoin(measured.locks, " "), "\n", measured.known_commits, "\n",
+                      views);
 }
 
 }  // namespace try_

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
+#include "try/oracles/experiments/learn.h"
 #include "try/search/replayer.h"
 #include "try/search/schedule.h"
 #include "try/state/targets.h"
@@ -137,6 +138,7 @@ schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& r
   schedule.mutable_longest_wait_ms()->Assign(pool.longest_wait_ms().begin(),
                                              pool.longest_wait_ms().end());
   schedule.mutable_locks()->Assign(pool.locks().begin(), pool.locks().end());
+  schedule.set_predicts_commits(!pool.known_commits().empty());
   schedule.set_stacks(DigestOfStacks(history, reference));
   if (history[0].record != &reference)
     schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
@@ -148,6 +150,10 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
   STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
   pool.set_longest_wait_ms({schedule.longest_wait_ms().begin(), schedule.longest_wait_ms().end()});
   pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
+  if (schedule.predicts_commits()) {
+    ASSIGN_OR_RETURN(const Segment measured, Execute(RunWithoutShortcuts(options.start), pool));
+    pool.set_known_commits(measured.record->known_commits);
+  }
   History history;
   for (const schedule::Run& run : schedule.runs()) {
     ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));

@@ -214,6 +214,15 @@ absl::Status RunOldVersion(Session& session, Reference& reference) {
   return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
 }
 
+// Lets later runs predict the commits of `measured`, unless that fails even without a fault.
+void TryKnownCommits(const RunRecord& measured, Session& session) {
+  if (measured.known_commits.empty()) return;
+  WorkerPool& pool = session.pool();
+  pool.set_known_commits(measured.known_commits);
+  const RunRecord* run = pool.Run(RunWithoutFaults(session));
+  if (run != nullptr && run->was_mispredicted) pool.set_known_commits("");
+}
+
 // Executes a run without shortcuts and then, if that converges, one with those that it allows.
 const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference) {
   const protocol::Opened& opened = session.opened();
@@ -222,6 +231,7 @@ const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference)
   if (run == nullptr || run->end != RunRecord::End::kConverged) return run;
   pool.set_longest_wait_ms(run->longest_wait_ms);
   pool.set_locks(run->locks);
+  TryKnownCommits(*run, session);
   if (FirstSteps* shared = session.options().first_steps;
       shared != nullptr && opened.virtual_clock()) {
     reference.first_step = &(*shared)[BeginningOf(opened, *run)];

@@ -66,6 +66,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.polls_when_idle = ended.polls_when_idle();
   record.has_silent_timers = ended.has_silent_timers();
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
+  record.known_commits = ended.known_commits();
   record.fault_fired = ended.fault_fired();
   record.fault_obstacle = ended.fault_obstacle();
   record.horizon_ms = ended.horizon_ms();
@@ -352,6 +353,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
+    run.set_known_commits(known_commits_);
   }
   run.set_without_controller(request.without_controller);
   run.set_may_be_cut(request.may_be_cut());
@@ -366,8 +368,10 @@ void WorkerPool::Begin(Worker& worker, Job& job) {
   worker.started_ms = NowMs();
   job.record = {};
   job.record.snapshot = job.request.snapshot;
+  job.record.was_mispredicted = job.was_mispredicted;
   protocol::Request request;
   *request.mutable_run() = ToSandbox(job.request);
+  if (job.was_mispredicted) request.mutable_run()->clear_known_commits();
   Send(worker, request, ConvergenceTimeoutMs());
 }
 
@@ -447,6 +451,12 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
   if (!worker.is_open) {
     failed_ = failed;
     return Replace(worker, message);
+  }
+  if (failed.source() == protocol::Failure::MISPREDICTED) {
+    STOPGAP_CHECK(worker.job != nullptr && !worker.job->was_mispredicted,
+                  "only a run with known commits is mispredicted");
+    worker.job->was_mispredicted = true;
+    return Begin(worker, *worker.job);
   }
   if (worker.job != nullptr) worker.job->record.log = failed.log();
   // Retrying does not help with invalid input or a controller that cannot start.

@@ -425,6 +425,8 @@ const (
 	Failure_CONTROLLER Failure_Source = 2 // The controller could not be started.
 	Failure_INTERNAL   Failure_Source = 3 // The sandbox has found a bug of its own, which retrying would hide.
 	Failure_USED       Failure_Source = 4 // The sandbox cannot undo its last campaign; it exits.
+	// RunRequest.known_commits was wrong. Discard the run, and repeat it without that field.
+	Failure_MISPREDICTED Failure_Source = 5
 )
 
 // Enum value maps for Failure_Source.
@@ -435,13 +437,15 @@ var (
 		2: "CONTROLLER",
 		3: "INTERNAL",
 		4: "USED",
+		5: "MISPREDICTED",
 	}
 	Failure_Source_value = map[string]int32{
-		"SERVER":     0,
-		"INPUT":      1,
-		"CONTROLLER": 2,
-		"INTERNAL":   3,
-		"USED":       4,
+		"SERVER":       0,
+		"INPUT":        1,
+		"CONTROLLER":   2,
+		"INTERNAL":     3,
+		"USED":         4,
+		"MISPREDICTED": 5,
 	}
 )
 
@@ -1220,6 +1224,9 @@ type RunRequest struct {
 	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
 	// With images, it sets Ended.horizon_ms instead of the first shortcut.
 	LongestWaitMs []int64 `protobuf:"varint,7,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// Ended.known_commits of an earlier run, or empty. It needs `longest_wait_ms`. The results of
+	// those commits are predicted, and one dump confirms several; see Failure.MISPREDICTED.
+	KnownCommits string `protobuf:"bytes,13,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
 	// first convergence point on. The run ends only if the controller fails.
 	RecordAt string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
@@ -1319,6 +1326,13 @@ func (x *RunRequest) GetLongestWaitMs() []int64 {
 		return x.LongestWaitMs
 	}
 	return nil
+}
+
+func (x *RunRequest) GetKnownCommits() string {
+	if x != nil {
+		return x.KnownCommits
+	}
+	return ""
 }
 
 func (x *RunRequest) GetRecordAt() string {
@@ -4589,6 +4603,9 @@ type Ended struct {
 	// A RunRequest.longest_wait_ms with which this run would make the same changes; empty if there is
 	// none. No value depends on a later step.
 	LongestWaitMs []int64 `protobuf:"varint,16,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// The digest of a list of the commits to PostgreSQL, with their results. Empty if there is no
+	// commit or no `longest_wait_ms`, or if the run has taken shortcuts.
+	KnownCommits string `protobuf:"bytes,24,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
 	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`
 	// Whether a jump has grown past a timer of a silent controller.
@@ -4765,6 +4782,13 @@ func (x *Ended) GetLongestWaitMs() []int64 {
 		return x.LongestWaitMs
 	}
 	return nil
+}
+
+func (x *Ended) GetKnownCommits() string {
+	if x != nil {
+		return x.KnownCommits
+	}
+	return ""
 }
 
 func (x *Ended) GetPollsWhenIdle() bool {
@@ -6017,7 +6041,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa7\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcc\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -6027,7 +6051,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
-	"\x0flongest_wait_ms\x18\a \x03(\x03R\rlongestWaitMs\x12\x1b\n" +
+	"\x0flongest_wait_ms\x18\a \x03(\x03R\rlongestWaitMs\x12#\n" +
+	"\rknown_commits\x18\r \x01(\tR\fknownCommits\x12\x1b\n" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
 	"\x05locks\x18\t \x03(\tR\x05locks\x12\x1c\n" +
 	"\n" +
@@ -6382,7 +6407,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xe0\x06\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x85\a\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -6403,7 +6428,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05locks\x18\x13 \x03(\tR\x05locks\x12\x1a\n" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
-	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12&\n" +
+	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12#\n" +
+	"\rknown_commits\x18\x18 \x01(\tR\fknownCommits\x12&\n" +
 	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12*\n" +
 	"\x11has_silent_timers\x18\x17 \x01(\bR\x0fhasSilentTimers\x12\x1d\n" +
 	"\n" +
@@ -6463,12 +6489,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fPodLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xd1\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xe3\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.try_.protocol.Failure.SourceR\x06source\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x10\n" +
 	"\x03log\x18\x03 \x01(\tR\x03log\x12\x1a\n" +
-	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"G\n" +
+	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"Y\n" +
 	"\x06Source\x12\n" +
 	"\n" +
 	"\x06SERVER\x10\x00\x12\t\n" +
@@ -6476,7 +6502,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
-	"\x04USED\x10\x04\"\xe1\x05\n" +
+	"\x04USED\x10\x04\x12\x10\n" +
+	"\fMISPREDICTED\x10\x05\"\xe1\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +

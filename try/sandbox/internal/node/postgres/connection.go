@@ -84,11 +84,20 @@ func (c *Connection) Request(data []byte) {
 	}
 }
 
+// Transaction identifies the requests since the end of the last transaction. It is equal for equal requests of one
+// user to one database, and empty before the login and for another protocol.
+func (c *Connection) Transaction() string {
+	if c.phase != talking || !c.isLoggedIn {
+		return ""
+	}
+	return string(c.startup) + string(c.transaction.Sum(nil))
+}
+
 // Outcome describes a part of the server's output.
 type Outcome struct {
 	MayHaveCommitted bool     // always true for another protocol
 	Command          string   // the last one, such as "CREATE ROLE"; empty if unknown
-	Transaction      string   // equal for equal requests to one database; empty if unknown
+	Transaction      string   // as Connection.Transaction, for each transaction in this part
 	Errors           []string // sentences for the user
 }
 
@@ -119,7 +128,7 @@ func (c *Connection) Response(data []byte) (o Outcome) {
 			}
 			if c.hasExecuted {
 				o.MayHaveCommitted, o.Command = true, c.command
-				o.Transaction += string(c.startup) + string(c.transaction.Sum(nil))
+				o.Transaction += c.Transaction()
 			}
 			c.hasExecuted, c.hasCommit, c.command = false, false, ""
 			if string(body) == idle && o.MayHaveCommitted || !c.isLoggedIn {

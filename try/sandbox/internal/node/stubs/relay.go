@@ -18,6 +18,9 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 		if !server.Readable() {
 			request := client.Take()
 			connection.Request(request)
+			if r != nil {
+				r.beforeRequest(connection.Transaction())
+			}
 			server.Write(request)
 			if isClientOpen = !client.Ended(); !isClientOpen {
 				server.CloseWrite()
@@ -54,5 +57,5 @@ func (r *Run) noteResponse(outcome postgres.Outcome) {
 			return
 		}
 	}
-	r.recordChangeBy(outcome.Command)
+	r.recordCommit(outcome)
 }

@@ -37,6 +37,7 @@ type RunConfig struct {
 	Epoch time.Time          // when the first snapshot was taken
 	// MaySkipDumps permits the assumption that the dependency's state changes only when it runs.
 	MaySkipDumps bool
+	Known        KnownCommits // may be empty; needs MaySkipDumps
 
 	Journal Journal
 	Record  func(*protocol.WriteRecord) // completes the write in progress
@@ -57,6 +58,10 @@ type Run struct {
 	hasAppFiles   bool // at any time in the run
 	hasChanged    bool // the external state, likewise
 
+	observed        KnownCommits // only without RunConfig.MaySkipDumps
+	isUnconfirmed   bool         // the state is a prediction
+	wasMispredicted bool
+
 	calls  calls
 	futile map[string]int // counts the transactions since the last change; see futileMax
 }
@@ -68,6 +73,7 @@ const unknownTurns = -1
 func (s *Stubs) NewRun(c RunConfig) *Run {
 	r := &Run{stubs: s, config: c, futile: map[string]int{}}
 	r.calls = calls{failed: map[string]bool{}, unanswered: map[call]string{}, emptyLists: map[call]string{}}
+	r.observed = KnownCommits{Requests: map[string]bool{}, Results: map[string]string{}}
 	r.noteDump()
 	return r
 }
@@ -154,11 +160,11 @@ func (r *Run) RecordExternal() {
 }
 
 // RecordChange records a write if the external state has changed, or a stub has written an object.
-func (r *Run) RecordChange() { r.recordChangeBy("") }
+func (r *Run) RecordChange() { r.recordChangeBy("", r.save) }
 
-// recordChangeBy takes the SQL command that has just ended, or "".
-func (r *Run) recordChangeBy(command string) {
-	if r.Observe() || r.hasWrittenObject() {
+// recordChangeBy takes the SQL command that has just ended, or "". save is as in observe.
+func (r *Run) recordChangeBy(command string, save func() error) {
+	if r.observe(save) || r.hasWrittenObject() {
 		r.config.Record(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: command, Code: http.StatusOK})
 	}
 }
@@ -174,7 +180,7 @@ func (r *Run) Poll(isRequired bool) bool {
 		r.dumpedTurns = unknownTurns
 	}
 	hasHadOnlyTimers := d.process != nil && d.journal == nil && d.process.Inputs <= r.dumpedInputs
-	if isRequired || !hasHadOnlyTimers || !r.config.MaySkipDumps {
+	if isRequired || r.isUnconfirmed || !hasHadOnlyTimers || !r.config.MaySkipDumps {
 		r.RecordChange()
 	}
 	return r.config.State.External != before
@@ -205,11 +211,14 @@ func (r *Run) hasWrittenObject() bool {
 }
 
 // Observe adds a change of the external state to the write in progress, and reports whether there is one.
-func (r *Run) Observe() bool {
+func (r *Run) Observe() bool { return r.observe(r.save) }
+
+// observe takes the function that updates RunConfig.State.
+func (r *Run) observe(save func() error) bool {
 	defer r.config.Exclude(time.Now())
 	state := r.config.State
 	before := state.External
-	if !r.check(r.save()) || state.External == before {
+	if !r.check(save()) || state.External == before {
 		return false
 	}
 	r.hasChanged = true
@@ -227,13 +236,18 @@ func (r *Run) save() error {
 	lastDump := s.dump
 	hasRested, isCertain := r.hasRested()
 	save := s.Save
-	if hasRested && (isCertain || r.config.MaySkipDumps) {
+	if hasRested && !r.isUnconfirmed && (isCertain || r.config.MaySkipDumps) {
 		save = s.saveFiles
 	}
 	if err := save(r.config.State); err != nil {
 		return err
 	}
 	r.noteDump()
+	if r.isUnconfirmed && s.dump != lastDump {
+		r.wasMispredicted = true
+		return ErrMispredicted
+	}
+	r.isUnconfirmed = false
 	if hasRested && s.dump != lastDump {
 		r.needsAllDumps = true
 	}

@@ -134,10 +134,12 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		if err := s.stubs.CheckAlive(); err != nil { // any other ending may only be its consequence
 			return r.withLog(err)
 		}
+		if r.stubs.WasMispredicted() {
+			return &protocol.Failure{Source: protocol.Failure_MISPREDICTED, Message: stubs.ErrMispredicted.Error()}
+		}
 		cause := context.Cause(r.ctx)
 		if reason, isEnding := cause.(ending); isEnding {
-			r.reportEnd(reason.reported(r.replicas.IsTerminating(), s.interrupted.Err() != nil))
-			return nil
+			return r.reportEnd(reason.reported(r.replicas.IsTerminating(), s.interrupted.Err() != nil))
 		}
 		if !errors.Is(cause, leadership.ErrLeaseOverrun) {
 			return r.withLog(cause)
@@ -149,6 +151,10 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 // begin restores the snapshot, injects any startup fault, and starts the controller.
 func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error) {
 	faults, err := actions.NewInjector(q.Fault)
+	if err != nil {
+		return nil, err
+	}
+	known, err := stubs.LoadKnownCommits(s.snapshots, q.KnownCommits)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +183,7 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.startWatchdog()
 	r.attachKubelet()
 	r.connectReplicas(objects, options.isCautious)
-	r.connectActors(objects)
+	r.connectActors(objects, known)
 	s.current, s.proxy.Session = r, r.session
 	r.noteGivenState()
 	if err := s.cluster.StartManager(); err != nil {
@@ -296,13 +302,14 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 }
 
 // connectActors creates the journal, and the parts whose writes it records.
-func (r *run) connectActors(objects journal.Objects) {
+func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 	s, q := r.sandbox, r.request
 	r.journal = journal.New(journal.Config{Objects: objects, Locks: r.leadership, Tracker: r.tracker, Horizon: s.horizon, Now: r.began})
 	r.stubs = s.stubs.NewRun(stubs.RunConfig{
 		State:        r.state,
 		Epoch:        s.snapshots.Start,
 		MaySkipDumps: len(q.LongestWaitMs) > 0,
+		Known:        known,
 		Journal:      r.journal,
 		Record:       r.Record,
 		Exclude:      r.excuse,
@@ -402,7 +409,7 @@ func (r *run) end() {
 // outputLines is the length of Ended.output.
 const outputLines = 20
 
-func (r *run) reportEnd(reason protocol.Ended_Reason) {
+func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 	s, session := r.sandbox, r.session
 	first := r.replicas.All()[0]
 	r.flush()
@@ -452,10 +459,14 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	}
 	if s.world.Virtual() && !r.stubs.NeedsAllDumps() {
 		ended.LongestWaitMs = r.longestWaitMs
+		if ended.KnownCommits, err = r.stubs.SaveKnownCommits(); err != nil {
+			return err
+		}
 	}
 	ended.Log = r.saveLog()
 	ended.Observations.Unreachable = s.explain(r.misses, r.request)
 	s.out.Send(ended)
+	return nil
 }
 
 // timeoutReport is Ended.detail after a TIMEOUT.
