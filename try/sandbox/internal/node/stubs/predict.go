@@ -88,7 +88,8 @@ func (r *Run) recordCommit(outcome postgres.Outcome) {
 
 // predict is like save, but takes the digest of the dump.
 func (r *Run) predict(dump string) error {
-	r.stubs.dump, r.isUnconfirmed = dump, true
+	r.stubs.dump = dump
+	r.isUnconfirmed, r.isDumpReal = true, false
 	r.stubs.dependency.journal.forget()
 	r.noteDump()
 	return r.stubs.saveFiles(r.config.State)

@@ -53,6 +53,7 @@ type Run struct {
 
 	// The dependency's counters at the last dump.
 	dumpedTurns, dumpedInputs int
+	isDumpReal                bool // that dump was neither skipped on an assumption, nor predicted
 
 	needsAllDumps bool
 	hasAppFiles   bool // at any time in the run
@@ -176,7 +177,7 @@ func (r *Run) Poll(isRequired bool) bool {
 	if d.dumpCommand == "" { // Supervise has recorded any other change
 		return false
 	}
-	if isRequired {
+	if isRequired && !r.isDumpCurrent() {
 		r.dumpedTurns = unknownTurns
 	}
 	hasHadOnlyTimers := d.process != nil && d.journal == nil && d.process.Inputs <= r.dumpedInputs
@@ -184,6 +185,12 @@ func (r *Run) Poll(isRequired bool) bool {
 		r.RecordChange()
 	}
 	return r.config.State.External != before
+}
+
+// isDumpCurrent reports whether the dependency has neither had an input nor written its journal since a real dump.
+func (r *Run) isDumpCurrent() bool {
+	hasRested, isCertain := r.hasRested()
+	return r.isDumpReal && hasRested && isCertain
 }
 
 // Supervise attends to the stubs in an idle system, and reports whether it has acted.
@@ -235,9 +242,11 @@ func (r *Run) save() error {
 	s := r.stubs
 	lastDump := s.dump
 	hasRested, isCertain := r.hasRested()
-	save := s.Save
-	if hasRested && !r.isUnconfirmed && (isCertain || r.config.MaySkipDumps) {
-		save = s.saveFiles
+	save := s.saveFiles
+	if maySkip := hasRested && (isCertain || r.config.MaySkipDumps); !maySkip || r.isUnconfirmed {
+		save, r.isDumpReal = s.Save, true
+	} else if !isCertain {
+		r.isDumpReal = false
 	}
 	if err := save(r.config.State); err != nil {
 		return err
