@@ -4,6 +4,7 @@
 """
 
 import os
+import socket
 import struct
 import sys
 import time
@@ -162,6 +163,15 @@ def gives_advice(app):
     return 60 if "forever" in WORDS else None
 
 
+def listens_and_calls():
+    """Opens its health port at all addresses, then calls an API at the same port, and exits."""
+    with socket.create_server(("", 8081)):
+        socket.create_connection(("api.example.com", 8081))
+    sys.exit("the API does not respond")
+
+
+if sys.argv[1] == "listens_and_calls":
+    listens_and_calls()
 if sys.argv[1] == "server":
     wire.serve_http(8000, serve_from_memory)
 kube.run(gives_advice if sys.argv[1] == "gives_advice" else reconcile, [], first_delay=120)

@@ -208,6 +208,11 @@ class TestAdvice:
         assert f"needs {settings}\n" in stopgap(3, "check", "adds_user", {
             "env": [f"API={address}"], "apply": ["objects/app.yaml", "objects/service.yaml"]})
 
+    def test_a_url_gives_the_port_at_which_the_controller_also_listens(self, stopgap):
+        settings = {"env": ["URL=http://api.example.com:8081/v1"]}
+        assert "needs `rest-api: {port: 8081}` and `hosts: [api.example.com]`" in stopgap(
+            2, "check", "listens_and_calls", settings)
+
     def test_the_variable_with_a_host_is_named(self, stopgap):
         assert "is named in the variable API" in stopgap(
             3, "check", "adds_user", {"env": ["API=api.example.com:81"]})

@@ -3236,7 +3236,7 @@ type Unreachable struct {
 	Host     string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`                                                  // A name or an IP address. Empty if `object` is set.
 	Object   string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`                                              // The Pod or Service that has the address: "Pod default/cache-0".
 	Port     uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`                                                 // For a Service, its target port. 0 if unknown.
-	Protocol Unreachable_Protocol   `protobuf:"varint,4,opt,name=protocol,proto3,enum=try_.protocol.Unreachable_Protocol" json:"protocol,omitempty"` // According to the client's first bytes.
+	Protocol Unreachable_Protocol   `protobuf:"varint,4,opt,name=protocol,proto3,enum=try_.protocol.Unreachable_Protocol" json:"protocol,omitempty"` // According to the client's first bytes, or else to a URL.
 	// The places that name `host`, such as "the key HOST of Secret shop/db".
 	Sources       []string `protobuf:"bytes,5,rep,name=sources,proto3" json:"sources,omitempty"`
 	IsSecret      bool     `protobuf:"varint,6,opt,name=is_secret,json=isSecret,proto3" json:"is_secret,omitempty"`    // Whether a Secret is among them.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -20,7 +22,8 @@ func (s *sandbox) explain(misses []*application.Miss, q *protocol.RunRequest) (c
 		return known
 	}
 	s.explained[key] = calls
-	s.addSources(calls)
+	s.addTo(calls, application.AddSources)
+	defer s.addTo(calls, application.AddFromURLs)
 	if isCheap := s.world.Virtual() && !s.hasImages() && q.RecordAt == ""; !isCheap {
 		return calls
 	}
@@ -28,13 +31,13 @@ func (s *sandbox) explain(misses []*application.Miss, q *protocol.RunRequest) (c
 		s.probe(misses, q)
 	}
 	s.probe(misses, q)
-	s.addSources(calls) // from the objects at the time of the call, which the workload may have deleted later
+	s.addTo(calls, application.AddSources) // from the objects at the time of the call, which the workload may have deleted later
 	return calls
 }
 
-func (s *sandbox) addSources(calls []*protocol.Unreachable) {
+func (s *sandbox) addTo(calls []*protocol.Unreachable, add func(*protocol.Unreachable, *protocol.Campaign, []*unstructured.Unstructured)) {
 	for _, call := range calls {
-		application.AddSources(call, s.opened.GetCampaign(), slices.Concat(s.snapshots.Objects(), s.snapshots.Hidden()))
+		add(call, s.opened.GetCampaign(), slices.Concat(s.snapshots.Objects(), s.snapshots.Hidden()))
 	}
 }
 
