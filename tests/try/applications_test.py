@@ -213,6 +213,11 @@ class TestAdvice:
         assert "needs `rest-api: {port: 8081}` and `hosts: [api.example.com]`" in stopgap(
             2, "check", "listens_and_calls", settings)
 
+    def test_a_port_that_the_rest_api_has_is_named(self, stopgap):
+        settings = {"rest-api": {"port": 8081}, "hosts": ["api.example.com"]}
+        assert "cannot listen at port 8081, which `rest-api` has" in stopgap(
+            2, "check", "listens_and_calls", settings)
+
     def test_the_variable_with_a_host_is_named(self, stopgap):
         assert "is named in the variable API" in stopgap(
             3, "check", "adds_user", {"env": ["API=api.example.com:81"]})

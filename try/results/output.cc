@@ -120,9 +120,26 @@ std::string Output::SettingsFor(protocol::Unreachable call) const {
   return SettingsToReach(call);
 }
 
+// Only advice depends on the controller's words, which are those of strerror(3).
+void Output::WarnOfTakenPorts(const RunRecord& run) const {
+  if (run.end != RunRecord::End::kExited) return;
+  const auto is_about_a_taken_port = [](const std::string& line) {
+    return absl::StrContains(absl::AsciiStrToLower(line), "address already in use");
+  };
+  if (absl::c_none_of(run.output, is_about_a_taken_port)) return;
+  const auto warn = [](const char* key, uint32_t port) {
+    base::Warn(absl::StrCat("the controller cannot listen at port ", port, ", which `", key,
+                            "` has; give its metrics and probes other ports"));
+  };
+  const config::Campaign& campaign = session_.campaign();
+  if (campaign.rest_api().has_port()) warn("rest-api", campaign.rest_api().port());
+  if (campaign.has_postgres()) warn("postgres", campaign.postgres().port());
+}
+
 void Output::WarnOfFailedCalls(const Reference& reference) const {
   constexpr size_t kListedMax = 3;
   if (reference.run == nullptr) return;
+  WarnOfTakenPorts(*reference.run);
   const protocol::Observations& observed = reference.run->observations;
   const std::vector<protocol::Unreachable>& calls = reference.health.unreachable;
   for (size_t at = 0; at < std::min(calls.size(), kListedMax); ++at) {

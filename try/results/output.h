@@ -80,6 +80,7 @@ class Output {
  private:
   // Returns the environment that hides the secrets of the runs so far.
   Environment Redactor() const;
+  void WarnOfTakenPorts(const RunRecord& run) const;
 
   Session& session_;
   const Environment environment_;
