@@ -119,7 +119,12 @@ class TestPostgres:
                 "processes": [{"command": ["sh", "-c", script]}]}
 
         stopgap(0, "check", "", logs_in_with("sesame"))
-        assert "password authentication failed" in stopgap(2, "check", "", logs_in_with("other"))
+        output = stopgap(2, "check", "", logs_in_with("other"))
+        assert re.search("password authentication failed.*`user` and `password`", output)
+
+    def test_a_client_of_the_unix_socket_is_led_to_tcp(self, stopgap):
+        settings = postgres() | {"processes": [{"command": ["psql", "-U", "admin", "postgres"]}]}
+        assert "use TCP with `env: [PGHOST=localhost]`" in stopgap(2, "check", "", settings)
 
     @pytest.mark.nightly
     def test_a_client_reaches_the_server(self, stopgap):

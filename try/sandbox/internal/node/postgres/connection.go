@@ -36,6 +36,9 @@ type Traffic struct {
 	hasRefusedTLS, hasPlainClient bool
 }
 
+// HasHadClient reports whether any client has begun to speak the protocol.
+func (t *Traffic) HasHadClient() bool { return t.hasRefusedTLS || t.hasPlainClient }
+
 // NeedsTLS reports whether the server has refused TLS, and no client has gone on without it.
 func (t *Traffic) NeedsTLS() bool { return t.hasRefusedTLS && !t.hasPlainClient }
 
@@ -167,7 +170,7 @@ func errorText(body []byte) string {
 	switch {
 	case fields[severity] != "FATAL":
 	case strings.HasPrefix(fields[code], "28"):
-		text += "; its setting `user` names the account that exists from the start"
+		text += "; its settings `user` and `password` describe the account that exists from the start"
 	case fields[code] == "3D000":
 		text += "; its setting `databases` lists those that exist from the start"
 	}

@@ -40,6 +40,10 @@ func (r *Run) Describe(all *protocol.Observations, isReference bool) {
 	if d.traffic.NeedsTLS() {
 		r.calls.failed["the controller requires TLS, which this PostgreSQL server does not offer; give the controller sslmode=disable"] = true
 	}
+	if d.setting == postgresTitle && isReference && !d.traffic.HasHadClient() {
+		r.calls.failed["nothing has connected to PostgreSQL, which has no Unix socket for the controller; "+
+			"most clients use TCP with `env: [PGHOST=localhost]`"] = true
+	}
 	for one, list := range r.calls.emptyLists {
 		if !s.rest.api.HasHadItems(list) {
 			r.calls.failed[fmt.Sprintf("%v found nothing: `rest-api` takes %s for a list, and it never had an item; see `answers` and `collections`",
