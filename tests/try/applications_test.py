@@ -170,6 +170,7 @@ class TestRestApi:
         output = stopgap(1, "try", "adds_user", settings)
         assert "Extra external entry app/api./users." in output
         assert f"POST Host {host} /users" in output
+        assert "wrote to the application (1)" in output
         assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")
 
     def test_a_write_with_a_fixed_answer_is_named_as_unchecked(self, stopgap):

@@ -28,7 +28,7 @@ std::string CreationsText(const RunRecord& run) {
       names_by_kind[write.kind()].insert(JoinPath({write.namespace_(), write.name()}));
   }
   const bool changes_application = absl::c_any_of(run.writes, [](const WriteRecord& write) {
-    return write.changed() && (write.verb() == "change" || write.group() == "application");
+    return write.changed() && (write.verb() == "change" || write.group() == kCallGroup);
   });
   if (names_by_kind.empty() && changes_application)
     return "the controller created no object, but the state outside the cluster has changed";

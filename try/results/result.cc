@@ -234,8 +234,8 @@ std::string WrittenIn(const RunRecord& run) {
   for (const WriteRecord& write : run.writes) {
     const bool is_own =
         write.by() == WriteRecord::CONTROLLER && write.changed() && !write.election();
-    if (is_own && ++counts[write.kind()] == 1 && kinds.size() < kListedMax)
-      kinds.push_back(write.kind());
+    const std::string kind = write.group() == kCallGroup ? "to the application" : write.kind();
+    if (is_own && ++counts[kind] == 1 && kinds.size() < kListedMax) kinds.push_back(kind);
   }
   for (std::string& kind : kinds) absl::StrAppend(&kind, " (", counts[kind], ")");
   if (counts.size() > kListedMax) kinds.push_back(Plural(counts.size() - kListedMax, "more kind"));

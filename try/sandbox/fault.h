@@ -26,6 +26,9 @@ using protocol::Fault;
 using protocol::Trigger;
 using protocol::WriteTarget;
 
+// The group of a write that is a call to the application.
+inline constexpr char kCallGroup[] = "application";
+
 // These return a trigger for each Trigger::Moment. `step` counts the applied workload steps.
 Trigger AtStart(int64_t step = 0);
 Trigger BeforeWrite(const WriteTarget& write);

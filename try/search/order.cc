@@ -23,7 +23,7 @@ bool IsRemoval(const Segment& run, size_t index, SnapshotStore& snapshots) {
 
 bool LeavesCluster(const WriteRecord& write) {
   return write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" ||
-         write.group() == "application";
+         write.group() == kCallGroup;
 }
 
 // Returns whether the write has an effect that repeating it would not merely restore: it runs

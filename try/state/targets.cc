@@ -47,7 +47,7 @@ std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "send") return absl::StrCat("send ", write.subresource(), " to ", object);
   if (write.verb() == "kill")
     return absl::StrCat("kill container ", write.subresource(), " of ", object);
-  if (write.group() == "application")
+  if (write.group() == kCallGroup)
     return absl::StrCat(write.verb(), " ", object, " ", write.subresource());
   return absl::StrCat(
       write.verb(), " ", object,
@@ -212,7 +212,7 @@ std::string LabelOf(const WriteTarget& write) {
   const std::string label = LabelWithoutWriter(write);
   if (write.by() == WriteRecord::CLUSTER) return "the cluster: " + label;
   if (write.by() == WriteRecord::USER) return "the user: " + label;
-  if (write.by() == WriteRecord::EXTERNAL && write.group() != "application" &&
+  if (write.by() == WriteRecord::EXTERNAL && write.group() != kCallGroup &&
       write.verb() != "change")
     return "a Pod: " + label;
   return label;

@@ -13,7 +13,7 @@ Faults PlanApiOutages(const PlanInput& input) {
   std::set<int32_t> steps;
   for (const size_t i : SampledOwnWrites(input)) {
     const bool is_first_of_step =
-        input.targets[i].group() != "application" && steps.insert(input.targets[i].step()).second;
+        input.targets[i].group() != kCallGroup && steps.insert(input.targets[i].step()).second;
     if (is_first_of_step) faults.push_back(kApiOutage.At(BeforeWrite(input.targets[i])));
   }
   for (Fault& fault : faults) fault.set_seconds(300);

@@ -24,7 +24,7 @@ Faults PlanRejections(const PlanInput& input) {
     std::vector<uint32_t> codes(kCodes.begin(), kCodes.end());
     if (target.verb() == "exec") {
       codes = {500};
-    } else if (!input.options.thorough && target.group() != "application") {
+    } else if (!input.options.thorough && target.group() != kCallGroup) {
       codes = {kCodes[turn++ % kCodes.size()]};
     }
     fault.set_max_rejections(kRejectionsMax);
