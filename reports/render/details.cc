@@ -160,8 +160,9 @@ std::string CoverageLine(const CampaignReport& campaign) {
                                        [](const Figure& one) { return one.value() > 0; });
     return absl::StrCat(covered, " of ", Plural(figures.size(), noun));
   };
-  return absl::StrCat("covered: ", share(campaign.call_sites(), "call site"), ", ",
-                      share(campaign.steps(), "step"), ", ",
+  const std::string call_sites =
+      campaign.call_sites().empty() ? "" : share(campaign.call_sites(), "call site") + ", ";
+  return absl::StrCat("covered: ", call_sites, share(campaign.steps(), "step"), ", ",
                       share(campaign.fault_kinds(), "applicable kind"), " of fault");
 }
 

@@ -95,6 +95,7 @@ class TestPostgres:
         output = stopgap(1, "try", "skips_grant", postgres(databases=["shop"]), first)
         assert "Missing external entry databases.shop.schemas.sales.grants[=U/admin]" in output
         assert 'crashes after "CREATE SCHEMA in the database"' in output
+        assert "0 of 0" not in output
 
     @pytest.mark.parametrize(("form", "code"), [
         ("faulty", 1), pytest.param("fixed", 0, marks=pytest.mark.nightly)])
