@@ -100,6 +100,14 @@ def repeats_harmlessly():
     db.run("COMMIT")
 
 
+def counts_in_recovery():
+    """Sends the same SQL in each attempt, but a second one meets a sequence that has moved."""
+    db = Session()
+    db.run("SELECT nextval('attempts')")
+    ensure("ConfigMap", "started")
+    db.run("UPDATE total SET amount = " + ("1" if "fixed" in WORDS else "currval('attempts')"))
+
+
 def kills_server():
     """Does so only in a recovery."""
     db = Session()

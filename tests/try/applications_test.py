@@ -15,6 +15,7 @@ pytestmark = pytest.mark.usefixtures("shared_sandbox", "compiled_cases")
 CASES = TREE / "tests/controllers"
 PROGRAM = f"{table.PYTHON} database_controllers.py"
 REST_API = {"port": 8000, "answers": {"GET /health": {"status": "ok"}}}
+SEQUENCE = "CREATE TABLE total AS SELECT 0 AS amount; CREATE SEQUENCE attempts"
 
 
 def postgres(**settings):
@@ -104,6 +105,19 @@ class TestPostgres:
             CREATE TABLE schedule AS SELECT timestamptz '2000-01-01' AS last;
             CREATE TABLE invoices (amount int)"""), form)
         assert ("Missing external entry" in output) == (form == "faulty")
+
+    def test_the_same_sql_may_have_another_effect(self, stopgap, try_program, directory):
+        output = stopgap(1, "try", "counts_in_recovery", postgres(setup=SEQUENCE))
+        assert re.search(r'crashes after "create ConfigMap \S*started', output)
+        assert '"amount": 2' in output
+        schedule = directory / "schedules/latest/1.schedule"
+        assert "predicts_commits: true" in schedule.read_text()
+        assert "reproduced exactly" in Program(try_program, CASES).run(
+            1, "replay", schedule, "--trust")
+
+    @pytest.mark.nightly
+    def test_the_same_sql_with_the_same_effect_passes(self, stopgap):
+        stopgap(0, "try", "counts_in_recovery", postgres(setup=SEQUENCE), "fixed")
 
     @pytest.mark.nightly
     @pytest.mark.parametrize("form", ["alone", "url"])
