@@ -39,7 +39,23 @@ class TestCatalogue:
                                                    ("readable", [], ["a"], False),
                                                    ("unreadable", ["a"], ["a"], False)):
             gate = {"verdict": verdict, "changes": [{"property": name} for name in changed]}
-            assert harmless.is_as_listed(gate, {"fails": listed}) == is_right, gate
+            assert harmless.is_as_listed(gate, listed) == is_right, gate
+
+    def test_harmless_changes_share_a_run_unless_one_could_hide_another(self):
+        def entry(name, old, *fails):
+            edit = {"file": "README.md", "old": old, "new": f"{old} {name}"}
+            return {"name": name, "fails": fails, "edit": [edit]}
+
+        groups = harmless.groups_of([
+            entry("plain", "## Layout"),
+            entry("other-text", "## Replay a failure"),
+            entry("same-text", "## Layout"),
+            entry("listed", "## What the gate checks", "tidy"),
+            entry("other-convention", "## Layout", "events"),
+            entry("same-convention", "## Replay a failure", "tidy")])
+        assert [[one["name"] for one in group] for group in groups] == [
+            ["plain", "other-text"], ["same-text"], ["listed", "other-convention"],
+            ["same-convention"]]
 
     def test_every_property_has_a_mutant(self):
         entries, _ = mutants.read_entries()
