@@ -10,14 +10,19 @@
 namespace try_ {
 namespace {
 
+// Returns whether the controller has changed something, inside the cluster or outside.
+bool IsEffectOfController(const WriteRecord& write) {
+  const bool is_own = write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
+  return is_own && IsSignificant(write);
+}
+
 // Returns whether the crash follows a write that has changed only values that states omit, such as
 // a timestamp. The next process may still read them: "the last run was just now".
 bool FollowsMaskedChange(const Segment& crash, SnapshotStore& snapshots) {
   if (EndsConverged(crash)) return false;
   const size_t last = crash.writes - 1;
   const WriteRecord& write = crash.record->writes[last];
-  const bool is_own = write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
-  return is_own && IsSignificant(write) &&
+  return IsEffectOfController(write) &&
          snapshots.Get(StateBefore(crash, last)).key == snapshots.Get(write.snapshot()).key;
 }
 
@@ -105,9 +110,7 @@ void Plan::AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& 
   std::set<std::string> groups = usual_;
   for (size_t i = failure.record->observations.impact().writes(); i < writes.size(); ++i) {
     const WriteRecord& write = writes[i];
-    const bool is_own =
-        write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
-    if (!is_own || !IsSignificant(write) || write.step() != StepOf(fault)) continue;
+    if (!IsEffectOfController(write) || write.step() != StepOf(fault)) continue;
     const bool is_new_action =
         write.subresource() != "status" && groups.insert(GroupOf(write)).second;
     if (is_new_action || is_thorough) targets.push_back(i);
