@@ -15,6 +15,8 @@ pytestmark = pytest.mark.usefixtures("shared_sandbox", "compiled_cases")
 CASES = TREE / "tests/controllers"
 PROGRAM = f"{table.PYTHON} database_controllers.py"
 REST_API = {"port": 8000, "answers": {"GET /health": {"status": "ok"}}}
+SCHEDULE = """CREATE TABLE schedule AS SELECT timestamptz '2000-01-01' AS last;
+              CREATE TABLE invoices (amount int)"""
 SEQUENCE = "CREATE TABLE total AS SELECT 0 AS amount; CREATE SEQUENCE attempts"
 
 
@@ -101,10 +103,13 @@ class TestPostgres:
     @pytest.mark.parametrize(("form", "code"), [
         ("faulty", 1), pytest.param("fixed", 0, marks=pytest.mark.nightly)])
     def test_a_crash_follows_the_commit_of_a_mere_timestamp(self, stopgap, form, code):
-        output = stopgap(code, "try", "claims_by_time", postgres(setup="""
-            CREATE TABLE schedule AS SELECT timestamptz '2000-01-01' AS last;
-            CREATE TABLE invoices (amount int)"""), form)
+        output = stopgap(code, "try", "claims_by_time", postgres(setup=SCHEDULE), form)
         assert ("Missing external entry" in output) == (form == "faulty")
+
+    @pytest.mark.nightly
+    def test_an_upgrade_follows_the_commit_of_a_mere_timestamp(self, stopgap):
+        settings = postgres(setup=SCHEDULE) | {"upgrade-from": f"{PROGRAM} claims_by_time"}
+        assert "Missing external entry" in stopgap(1, "try", "claims_by_time", settings, "fixed")
 
     def test_the_same_sql_may_have_another_effect(self, stopgap, try_program, directory):
         output = stopgap(1, "try", "counts_in_recovery", postgres(setup=SEQUENCE))

@@ -88,13 +88,13 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   const auto hit =
       absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });
   const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
-  // In other runs, equal states must merge, or the search would never end.
-  const bool is_reference = whole.record == &reference_;
+  // After a fault, equal states must merge, or the search would never end.
+  const bool is_fault_free = history.size() == 1 && !whole.request.has_fault();
   for (const Segment& crash : CrashesOf(whole, snapshots_)) {
     history.back() = crash;
     if (crash.writes < before_fault) continue;
     const bool is_new_state = states_.insert(KeyOf(history)).second;
-    if (is_new_state || (is_reference && FollowsMaskedChange(crash, snapshots_)))
+    if (is_new_state || (is_fault_free && FollowsMaskedChange(crash, snapshots_)))
       Continue(history, runs);
   }
 }
