@@ -100,12 +100,37 @@ def repeats_harmlessly():
     db.run("COMMIT")
 
 
-def counts_in_recovery():
-    """Sends the same SQL in each attempt, but a second one meets a sequence that has moved."""
+def leaks_reference():
+    """Sends the same SQL to two tenants. It changes nothing for the second, which has no rows."""
     db = Session()
-    db.run("SELECT nextval('attempts')")
+    for tenant in ("a", "b"):
+        db.run(f"SET search_path = {tenant}")
+        db.run("UPDATE volumes SET users = users + 1")
+        db.run("UPDATE volumes SET users = users - 1")
+
+
+def stores_lateness():
+    """Sends the same SQL in each run, but a retry after 120 s stores another value."""
     ensure("ConfigMap", "started")
-    db.run("UPDATE total SET amount = " + ("1" if "fixed" in WORDS else "currval('attempts')"))
+    Session().run("UPDATE state SET is_late = now() > pg_postmaster_start_time() + '100 s'")
+
+
+def closes_database():
+    """Is correct. A dump cannot read the rows of the closed database."""
+    db = Session()
+    if db.run("SELECT FROM pg_database WHERE datname = 'shop' AND datallowconn"):
+        Session("shop").run("CREATE TABLE IF NOT EXISTS seed AS SELECT 1")
+        db.run("ALTER DATABASE shop ALLOW_CONNECTIONS false")
+
+
+def hides_password():
+    """Is correct. Its recovery sends many texts that could be the password."""
+    db = Session()
+    if not db.run("SELECT FROM pg_roles WHERE rolname = 'app'"):
+        db.run("SELECT add_user('app', 'sesame')")
+        return
+    for number in range(40):
+        db.run(f"SELECT '{number}'")
 
 
 def kills_server():

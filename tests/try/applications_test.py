@@ -17,7 +17,6 @@ PROGRAM = f"{table.PYTHON} database_controllers.py"
 REST_API = {"port": 8000, "answers": {"GET /health": {"status": "ok"}}}
 SCHEDULE = """CREATE TABLE schedule AS SELECT timestamptz '2000-01-01' AS last;
               CREATE TABLE invoices (amount int)"""
-SEQUENCE = "CREATE TABLE total AS SELECT 0 AS amount; CREATE SEQUENCE attempts"
 
 
 def postgres(**settings):
@@ -112,17 +111,27 @@ class TestPostgres:
         assert "Missing external entry" in stopgap(1, "try", "claims_by_time", settings, "fixed")
 
     def test_the_same_sql_may_have_another_effect(self, stopgap, try_program, directory):
-        output = stopgap(1, "try", "counts_in_recovery", postgres(setup=SEQUENCE))
-        assert re.search(r'crashes after "create ConfigMap \S*started', output)
-        assert '"amount": 2' in output
+        assert "volumes.rows" in stopgap(1, "try", "leaks_reference", postgres(setup="""
+            CREATE SCHEMA a; CREATE TABLE a.volumes AS SELECT 0 AS users;
+            CREATE SCHEMA b; CREATE TABLE b.volumes (users int)"""))
         schedule = directory / "schedules/latest/1.schedule"
         assert "predicts_commits: true" in schedule.read_text()
         assert "reproduced exactly" in Program(try_program, CASES).run(
             1, "replay", schedule, "--trust")
 
     @pytest.mark.nightly
-    def test_the_same_sql_with_the_same_effect_passes(self, stopgap):
-        stopgap(0, "try", "counts_in_recovery", postgres(setup=SEQUENCE), "fixed")
+    def test_a_run_with_a_wrong_prediction_is_repeated(self, stopgap, directory):
+        settings = postgres(setup="CREATE TABLE state AS SELECT NULL::boolean AS is_late")
+        output = stopgap(1, "try", "stores_lateness", settings | {"faults": ["lost-request"]})
+        assert '"is_late": true' in output
+        assert "predicts_commits: true" in (directory / "schedules/latest/1.schedule").read_text()
+
+    @pytest.mark.nightly
+    @pytest.mark.parametrize("controller", ["closes_database", "hides_password"])
+    def test_a_skipped_dump_causes_no_finding(self, stopgap, controller):
+        stopgap(0, "try", controller, postgres(databases=["postgres", "shop"], setup="""
+            CREATE FUNCTION add_user(name text, secret text) RETURNS void LANGUAGE plpgsql
+            AS $$ BEGIN EXECUTE format('CREATE USER %I PASSWORD %L', name, secret); END $$"""))
 
     @pytest.mark.nightly
     @pytest.mark.parametrize("form", ["alone", "url"])

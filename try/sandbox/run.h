@@ -17,7 +17,7 @@ namespace try_ {
 // What a run may omit. Each level includes those before it. protocol::RunRequest has the rules.
 enum class Shortcuts : uint8_t {
   kNone,
-  kLearned,    // It uses the reference run's `longest_wait_ms`, `locks` and `known_commits`.
+  kLearned,    // It uses the reference run's `longest_wait_ms` and `locks`, and predicts commits.
   kLongJumps,  // Jumps grow while the controller is silent.
   kCut,        // See `may_be_cut`.
 };

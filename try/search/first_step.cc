@@ -30,7 +30,8 @@ std::string InstallationOf(config::Campaign campaign) {
   return campaign.ShortDebugString();
 }
 
-std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured) {
+std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured,
+                        const std::string& known_commits) {
   STOPGAP_CHECK(measured.end == RunRecord::End::kConverged, "the run has not converged");
   // The steps decide which expectations apply at the first point, and which objects are the user's.
   std::string views;
@@ -39,8 +40,7 @@ std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measure
   }
   const int64_t wait_ms = measured.longest_wait_ms.empty() ? 0 : measured.longest_wait_ms[0];
   return absl::StrCat(opened.snapshot(), "\n", absl::StrJoin(opened.webhooks(), " "), "\n", wait_ms,
-                      "\n", absl::StrJoin(measured.locks, " "), "\n", measured.known_commits, "\n",
-                      views);
+                      "\n", absl::StrJoin(measured.locks, " "), "\n", known_commits, "\n", views);
 }
 
 }  // namespace try_

@@ -41,8 +41,10 @@ using FirstSteps = std::map<std::string, FirstStep>;
 std::string InstallationOf(config::Campaign campaign);
 
 // Identifies all else that decides a run up to its first convergence point. `measured` is the run
-// that the shortcuts were learnt from, and must have converged.
-std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured);
+// that the shortcuts were learnt from, and must have converged. `known_commits` is as in
+// protocol::RunRequest.
+std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured,
+                        const std::string& known_commits);
 
 }  // namespace try_
 

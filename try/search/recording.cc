@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "try/oracles/experiments/learn.h"
+#include "try/search/reference.h"
 #include "try/search/replayer.h"
 #include "try/search/schedule.h"
 #include "try/state/targets.h"
@@ -150,10 +150,7 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
   STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
   pool.set_longest_wait_ms({schedule.longest_wait_ms().begin(), schedule.longest_wait_ms().end()});
   pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
-  if (schedule.predicts_commits()) {
-    ASSIGN_OR_RETURN(const Segment measured, Execute(RunWithoutShortcuts(options.start), pool));
-    pool.set_known_commits(measured.record->known_commits);
-  }
+  if (schedule.predicts_commits()) LearnCommits(options.start, pool);
   History history;
   for (const schedule::Run& run : schedule.runs()) {
     ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));

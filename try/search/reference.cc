@@ -214,11 +214,12 @@ absl::Status RunOldVersion(Session& session, Reference& reference) {
   return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
 }
 
-// Lets later runs predict the commits of `measured`, unless that fails even without a fault.
-void TryKnownCommits(const RunRecord& measured, Session& session) {
-  if (measured.known_commits.empty()) return;
+// Lets later runs predict commits, unless that fails even without a fault.
+void TryKnownCommits(Session& session) {
+  if (config::HasWholeRuns(session.campaign())) return;
   WorkerPool& pool = session.pool();
-  pool.set_known_commits(measured.known_commits);
+  LearnCommits(session.opened().snapshot(), pool);
+  if (pool.known_commits().empty()) return;
   const RunRecord* run = pool.Run(RunWithoutFaults(session));
   if (run != nullptr && run->was_mispredicted) pool.set_known_commits("");
 }
@@ -231,10 +232,10 @@ const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference)
   if (run == nullptr || run->end != RunRecord::End::kConverged) return run;
   pool.set_longest_wait_ms(run->longest_wait_ms);
   pool.set_locks(run->locks);
-  TryKnownCommits(*run, session);
+  TryKnownCommits(session);
   if (FirstSteps* shared = session.options().first_steps;
       shared != nullptr && opened.virtual_clock()) {
-    reference.first_step = &(*shared)[BeginningOf(opened, *run)];
+    reference.first_step = &(*shared)[BeginningOf(opened, *run, pool.known_commits())];
     pool.ShareRuns(*reference.first_step);
   }
   PrefetchExperiments(opened.snapshot(), pool);
@@ -289,6 +290,18 @@ absl::Status FillReference(Session& session, Reference& reference) {
 }
 
 }  // namespace
+
+void LearnCommits(const std::string& start, WorkerPool& pool) {
+  const RunRequest first = RunWithoutShortcuts(start);
+  RunRequest second = first;
+  ++second.seed;
+  second.skipped_seconds = kSkippedSeconds;
+  for (const RunRequest& request : {first, second}) {
+    const RunRecord* run = pool.Run(request);
+    pool.set_known_commits(run != nullptr ? run->known_commits : "");
+    if (pool.known_commits().empty()) return;
+  }
+}
 
 Reference RunReference(Session& session) {
   Reference reference;

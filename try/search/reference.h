@@ -38,6 +38,10 @@ struct Reference {
   bool is_inconclusive() const { return !health.problems.empty(); }
 };
 
+// Gives `pool` the commits to PostgreSQL that have the same results with other random numbers and
+// another clock, if there are any. `start` is the ID of the initial snapshot.
+void LearnCommits(const std::string& start, WorkerPool& pool);
+
 // Executes the reference runs. The result refers to `session`.
 Reference RunReference(Session& session);
 

@@ -353,8 +353,8 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
-    run.set_known_commits(known_commits_);
   }
+  run.set_known_commits(known_commits_);
   run.set_without_controller(request.without_controller);
   run.set_may_be_cut(request.may_be_cut());
   run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||

@@ -97,7 +97,7 @@ class WorkerPool final : public Runner {
   void set_locks(std::vector<std::string> locks) { locks_ = std::move(locks); }
   const std::vector<std::string>& locks() const { return locks_; }
 
-  // The same for protocol::RunRequest::known_commits.
+  // Sets protocol::RunRequest::known_commits for all runs that start later.
   void set_known_commits(std::string digest) { known_commits_ = std::move(digest); }
   const std::string& known_commits() const { return known_commits_; }
 

@@ -1224,8 +1224,8 @@ type RunRequest struct {
 	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
 	// With images, it sets Ended.horizon_ms instead of the first shortcut.
 	LongestWaitMs []int64 `protobuf:"varint,7,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
-	// Ended.known_commits of an earlier run, or empty. It needs `longest_wait_ms`. The results of
-	// those commits are predicted, and one dump confirms several; see Failure.MISPREDICTED.
+	// Ended.known_commits of an earlier run, or empty. With `longest_wait_ms`, the results of those
+	// commits are predicted, and one dump confirms several; see Failure.MISPREDICTED.
 	KnownCommits string `protobuf:"bytes,13,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
 	// first convergence point on. The run ends only if the controller fails.
@@ -4603,8 +4603,8 @@ type Ended struct {
 	// A RunRequest.longest_wait_ms with which this run would make the same changes; empty if there is
 	// none. No value depends on a later step.
 	LongestWaitMs []int64 `protobuf:"varint,16,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
-	// The digest of a list of the commits to PostgreSQL, with their results. Empty if there is no
-	// commit or no `longest_wait_ms`, or if the run has taken shortcuts.
+	// The digest of a list of the first commits to PostgreSQL, with their results. It ends where they
+	// differ from any RunRequest.known_commits. Empty if none may be predicted, or after shortcuts.
 	KnownCommits string `protobuf:"bytes,24,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
 	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`

@@ -3,12 +3,15 @@
 
 -- The last dump is valid until a transaction that has written ends.
 SELECT version, version = pg_read_file(:'directory' || '/version', 0, 100000000, true) IS TRUE AS is_current,
-       coalesce(rtrim(pg_read_file(:'directory' || '/dump', 0, 100000000, true), E'\n'), '{}') AS previous
+       coalesce(rtrim(pg_read_file(:'directory' || '/dump', 0, 100000000, true), E'\n'), '{}') AS last,
+       -- Stopgap writes this file if it has skipped dumps since.
+       coalesce(pg_read_file(:'directory' || '/predicted', 0, 100000000, true),
+                pg_read_file(:'directory' || '/dump', 0, 100000000, true), '{}') AS previous
 FROM concat(txid_current_snapshot(), ARRAY(SELECT slot_name FROM pg_get_replication_slots()),
             md5(pg_read_file('postgresql.auto.conf')), E'\n') AS version
 \gset
 \if :is_current
-  \echo :previous
+  \echo :last
   \quit
 \endif
 

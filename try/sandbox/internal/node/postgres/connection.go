@@ -8,7 +8,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"hash"
+	"slices"
 	"strings"
 )
 
@@ -34,6 +36,26 @@ func IsStart(data []byte) bool {
 type Traffic struct {
 	Passwords
 	hasRefusedTLS, hasPlainClient bool
+
+	history  [sha256.Size]byte
+	speakers int // the connections that have added to it
+}
+
+// History returns a digest of all requests and responses so far, with their order and their connections. It leaves
+// out the logins, which are random.
+func (t *Traffic) History() []byte { return bytes.Clone(t.history[:]) }
+
+// addToHistory takes the next bytes of either side.
+func (c *Connection) addToHistory(data []byte) {
+	if len(data) == 0 || !c.isLoggedIn && c.phase != opaque {
+		return
+	}
+	t := c.traffic
+	if c.number == 0 {
+		t.speakers++
+		c.number = t.speakers
+	}
+	t.history = sha256.Sum256(slices.Concat(t.history[:], fmt.Appendf(nil, "%d %q", c.number, c.startup), data))
 }
 
 // HasHadClient reports whether any client has begun to speak the protocol.
@@ -55,6 +77,7 @@ const (
 type Connection struct {
 	traffic             *Traffic
 	phase               phase
+	number              int    // in Traffic.History, from 1
 	requests, responses []byte // incomplete messages
 
 	startup     []byte    // names the user and the database
@@ -72,6 +95,7 @@ func (t *Traffic) NewConnection() *Connection {
 
 // Request takes the next bytes of the client.
 func (c *Connection) Request(data []byte) {
+	defer c.addToHistory(data) // once its protocol is known
 	switch {
 	case len(data) == 0:
 	case c.phase == talking:
@@ -87,25 +111,17 @@ func (c *Connection) Request(data []byte) {
 	}
 }
 
-// Transaction identifies the requests since the end of the last transaction. It is equal for equal requests of one
-// user to one database, and empty before the login and for another protocol.
-func (c *Connection) Transaction() string {
-	if c.phase != talking || !c.isLoggedIn {
-		return ""
-	}
-	return string(c.startup) + string(c.transaction.Sum(nil))
-}
-
 // Outcome describes a part of the server's output.
 type Outcome struct {
 	MayHaveCommitted bool     // always true for another protocol
 	Command          string   // the last one, such as "CREATE ROLE"; empty if unknown
-	Transaction      string   // as Connection.Transaction, for each transaction in this part
+	Transaction      string   // equal for equal requests to one database; empty if unknown
 	Errors           []string // sentences for the user
 }
 
 // Response takes the next bytes of the server.
 func (c *Connection) Response(data []byte) (o Outcome) {
+	c.addToHistory(data)
 	if c.phase == negotiating && string(data) == "N" {
 		c.phase = starting
 		c.traffic.hasRefusedTLS = true
@@ -131,7 +147,7 @@ func (c *Connection) Response(data []byte) (o Outcome) {
 			}
 			if c.hasExecuted {
 				o.MayHaveCommitted, o.Command = true, c.command
-				o.Transaction += c.Transaction()
+				o.Transaction += string(c.startup) + string(c.transaction.Sum(nil))
 			}
 			c.hasExecuted, c.hasCommit, c.command = false, false, ""
 			if string(body) == idle && o.MayHaveCommitted || !c.isLoggedIn {

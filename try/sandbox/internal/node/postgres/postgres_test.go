@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"testing"
 )
@@ -35,6 +36,22 @@ func TestACommitIsKnownByItsWholeTransaction(t *testing.T) {
 	if first.Transaction != same.Transaction || first.Transaction == other.Transaction {
 		t.Errorf("transactions: got %v, %v and %v, want only the first two equal",
 			first.Transaction, same.Transaction, other.Transaction)
+	}
+}
+
+func TestTheHistoryTellsConnectionsApart(t *testing.T) {
+	historyOf := func(isOneConnection bool) string {
+		traffic := &Traffic{}
+		first, second := logIn(traffic), logIn(traffic)
+		if isOneConnection {
+			second = first
+		}
+		first.Request(message("Q", "SET ROLE a"))
+		second.Request(message("Q", "CREATE TABLE t ()"))
+		return fmt.Sprintf("%x", traffic.History())
+	}
+	if one, same, two := historyOf(true), historyOf(true), historyOf(false); one != same || one == two {
+		t.Errorf("histories: got %s, %s and %s, want only the first two equal", one, same, two)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ type dependency struct {
 	store          Store
 	dumpCommand    string
 	restoreCommand string
-	journalPath    string
+	directory      string // its $STUB_DIR
 
 	// Since the last start.
 	journal          *journalWatch // nil if it has none
@@ -77,7 +78,7 @@ func (d *dependency) start() (digest string, err error) {
 		return "", err
 	}
 	d.initialPasswords = d.traffic.Unknown
-	d.journal, err = watchJournal(d.journalPath)
+	d.journal, err = watchJournal(filepath.Join(d.directory, journalName))
 	return digest, err
 }
 

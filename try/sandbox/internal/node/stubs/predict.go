@@ -5,24 +5,29 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"stopgap.dev/sandbox/internal/node/postgres"
 )
 
-// A dump of PostgreSQL costs several times as much as the statement before it, and most runs send the same
-// statements to the same state. The run without shortcuts therefore lists the result of each commit, and later runs
-// take it from that list. Such a prediction is never trusted: a real dump must confirm it before the controller does
-// anything that the list lacks, before its next write to the cluster, and before the clock jumps.
+// A dump of PostgreSQL costs several times as much as the statement before it, and most runs begin with the same SQL.
+// While all traffic since the server's start equals that of the reference runs, the result of a commit is therefore
+// predicted. Only the server's clock and random numbers can make that wrong, so a real dump must confirm it.
+//
+// See: "External state" in docs/internals/run-loop.md.
 
-// KnownCommits has what one run has observed of PostgreSQL. The keys are those of keyOf.
+// KnownCommits has the beginning of a run's traffic with PostgreSQL. The keys are those of keyOf.
 type KnownCommits struct {
-	Requests map[string]bool   // the beginnings of all transactions
+	Requests map[string]bool
 	Results  map[string]string // the digest of the dump after a response
 }
 
-// ErrMispredicted means that a dump has contradicted KnownCommits, as after an INSERT of the current time.
-// The run's records are invalid.
-var ErrMispredicted = errors.New("the same SQL has had another effect than in the reference run")
+// predictedName is the file in $STUB_DIR from which a dump takes the parts that it cannot read, such as a locked table.
+const predictedName = "predicted"
+
+// ErrMispredicted means that a dump has contradicted KnownCommits. The run's records are invalid.
+var ErrMispredicted = errors.New("the same SQL has had another effect than in the reference run; `whole-runs` does not rely on that")
 
 // LoadKnownCommits reads the result of Run.SaveKnownCommits. It returns no commits for "".
 func LoadKnownCommits(store Store, digest string) (known KnownCommits, err error) {
@@ -39,8 +44,8 @@ func LoadKnownCommits(store Store, digest string) (known KnownCommits, err error
 	return known, nil
 }
 
-// SaveKnownCommits stores what the run has observed, and returns its digest. That is "" if the run has had no
-// commit, or has taken shortcuts.
+// SaveKnownCommits stores the commits of a run without shortcuts, as far as they agree with those of
+// RunConfig.Known, if that has any. It returns their digest, or "" if there is none.
 func (r *Run) SaveKnownCommits() (digest string, err error) {
 	if len(r.observed.Results) == 0 {
 		return "", nil
@@ -51,19 +56,26 @@ func (r *Run) SaveKnownCommits() (digest string, err error) {
 // WasMispredicted reports whether the run has failed with ErrMispredicted, even if it was over by then.
 func (r *Run) WasMispredicted() bool { return r.wasMispredicted }
 
-// keyOf identifies some traffic, together with the state that it meets.
-func (r *Run) keyOf(traffic ...any) string {
-	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q", r.stubs.dump, traffic)))
+// Confirm makes a dump if the state is a prediction. It returns ErrMispredicted if they differ.
+func (r *Run) Confirm() error {
+	if !r.isUnconfirmed {
+		return nil
+	}
+	return r.saveAfterPrediction()
 }
 
-// beforeRequest takes postgres.Connection.Transaction, before the server gets its last request.
-func (r *Run) beforeRequest(transaction string) {
-	if transaction == "" {
-		return
-	}
-	key := r.keyOf(transaction)
-	if !r.config.MaySkipDumps {
-		r.observed.Requests[key] = true
+// keyOf identifies all traffic so far, and the state that it has met.
+func (r *Run) keyOf() string {
+	return fmt.Sprintf("%.16x", sha256.Sum256(append(r.stubs.dependency.traffic.History(), r.stubs.dump...)))
+}
+
+func (r *Run) isLearning() bool { return !r.config.MaySkipDumps && !r.hasDeparted }
+
+// beforeRequest is called when the traffic has a request that the server has not got yet.
+func (r *Run) beforeRequest() {
+	key := r.keyOf()
+	if r.isLearning() {
+		r.observed.Requests[key], r.lastRequest = true, key
 	}
 	if r.isUnconfirmed && !r.config.Known.Requests[key] {
 		r.RecordChange()
@@ -72,17 +84,24 @@ func (r *Run) beforeRequest(transaction string) {
 
 // recordCommit records a write if the response has changed the state.
 func (r *Run) recordCommit(outcome postgres.Outcome) {
-	key := r.keyOf(outcome.Transaction, outcome.Command, outcome.Errors)
+	key := r.keyOf()
 	result, isKnown := r.config.Known.Results[key]
-	if !isKnown {
-		r.recordChangeBy(outcome.Command, r.save)
-		if !r.config.MaySkipDumps && outcome.Transaction != "" {
-			r.observed.Results[key] = r.stubs.dump
+	if isKnown && r.config.MaySkipDumps {
+		if hasRested, _ := r.hasRested(); !hasRested {
+			r.recordChangeBy(outcome.Command, func() error { return r.predict(result) })
 		}
 		return
 	}
-	if hasRested, _ := r.hasRested(); !hasRested {
-		r.recordChangeBy(outcome.Command, func() error { return r.predict(result) })
+	r.recordChangeBy(outcome.Command, r.save)
+	if !r.isLearning() {
+		return
+	}
+	isOtherProtocol := outcome.Transaction == ""
+	r.hasDeparted = isOtherProtocol || r.config.Known.Results != nil && result != r.stubs.dump
+	if r.hasDeparted {
+		delete(r.observed.Requests, r.lastRequest) // a dump must precede it
+	} else {
+		r.observed.Results[key] = r.stubs.dump
 	}
 }
 
@@ -93,4 +112,28 @@ func (r *Run) predict(dump string) error {
 	r.stubs.dependency.journal.forget()
 	r.noteDump()
 	return r.stubs.saveFiles(r.config.State)
+}
+
+// saveAfterPrediction is Stubs.Save for a state that is a prediction.
+func (r *Run) saveAfterPrediction() error {
+	s := r.stubs
+	predicted := s.dump
+	text, err := s.store.Blob(predicted)
+	if err != nil {
+		return fmt.Errorf("reading the predicted dump: %w", err)
+	}
+	file := filepath.Join(s.dependency.directory, predictedName)
+	defer os.Remove(file)
+	if err := errors.Join(os.WriteFile(file, text, 0o644), os.Chmod(file, 0o644)); err != nil { // whatever the umask is
+		return fmt.Errorf("passing on the predicted dump: %w", err)
+	}
+	if err := s.Save(r.config.State); err != nil {
+		return err
+	}
+	if r.wasMispredicted = r.wasMispredicted || s.dump != predicted; r.wasMispredicted {
+		return ErrMispredicted
+	}
+	r.isUnconfirmed, r.isDumpReal = false, true
+	r.noteDump()
+	return nil
 }

@@ -9,34 +9,41 @@ import (
 	"stopgap.dev/sandbox/internal/testing/fake"
 )
 
-// commit sends a transaction that leaves the given rows.
+// commit sends a transaction that leaves the given rows. Its bytes are all the traffic that a fixture has.
 func (f *fixture) commit(transaction, rows string) {
-	f.beforeRequest(transaction)
+	f.stubs.dependency.traffic.NewConnection().Request([]byte(transaction))
+	f.beforeRequest()
 	f.writeRows(rows)
 	f.recordCommit(postgres.Outcome{Transaction: transaction})
 }
 
-// newPredictingFixture knows that "add a" and "add b" lead from no rows to "a" and "ab". It returns a fixture
-// without rows, and the place for the run's failure.
-func newPredictingFixture(t *testing.T) (f *fixture, failure *error) {
-	f = newFixture(t, `dependency_dump: "printf . >>dumps; cat rows"`)
-	f.commit("clear", "")
-	f.commit("add a", "a")
-	f.commit("add b", "ab")
-	f.commit("clear", "")
+// nextRun begins a run without rows, which knows the commits of the last one.
+func (f *fixture) nextRun(maySkipDumps bool) (failure *error) {
 	digest, err := f.SaveKnownCommits()
-	fake.Check(t, err)
-
+	fake.Check(f.t, err)
 	config := f.config
 	config.Known, err = LoadKnownCommits(f.store, digest)
-	fake.Check(t, err)
+	fake.Check(f.t, err)
 	failure = new(error)
-	config.MaySkipDumps, config.Fail = true, func(err error) { *failure = err }
+	config.MaySkipDumps, config.Fail = maySkipDumps, func(err error) { *failure = err }
+
+	f.writeRows("")
+	fake.Check(f.t, f.stubs.Save(f.state))
+	f.stubs.dependency.traffic = postgres.Traffic{}
 	f.Run = f.stubs.NewRun(config)
 	f.Attach(f)
 	f.records = 0
-	fake.Check(t, os.WriteFile("dumps", nil, 0o644))
-	return f, failure
+	fake.Check(f.t, os.WriteFile("dumps", nil, 0o644))
+	return failure
+}
+
+// newLearningFixture has seen that "add a" and then "add b" lead to the rows "a" and "ab".
+func newLearningFixture(t *testing.T) *fixture {
+	f := newFixture(t, `dependency_dump: "printf . >>dumps; cat rows"`)
+	f.nextRun(false)
+	f.commit("add a", "a")
+	f.commit("add b", "ab")
+	return f
 }
 
 func (f *fixture) expectDumps(want int) {
@@ -47,7 +54,8 @@ func (f *fixture) expectDumps(want int) {
 }
 
 func TestOneDumpConfirmsSeveralKnownCommits(t *testing.T) {
-	f, failure := newPredictingFixture(t)
+	f := newLearningFixture(t)
+	failure := f.nextRun(true)
 	f.commit("add a", "a")
 	f.expectExternal("a")
 	f.commit("add b", "ab")
@@ -61,20 +69,38 @@ func TestOneDumpConfirmsSeveralKnownCommits(t *testing.T) {
 	}
 }
 
-func TestAnUnknownCommitIsDumped(t *testing.T) {
-	f, _ := newPredictingFixture(t)
-	f.commit("add b", "b") // it is known only after "add a"
-	f.expectExternal("b")
+func TestNothingIsPredictedAfterOtherTraffic(t *testing.T) {
+	f := newLearningFixture(t)
+	f.nextRun(true)
+	f.commit("select the tenant b", "")
+	f.commit("add a", "a of tenant b")
+	f.expectExternal("a of tenant b")
+}
+
+func TestTheKnownCommitsEndWhereTwoRunsDiffer(t *testing.T) {
+	f := newLearningFixture(t)
+	f.nextRun(false)
+	f.commit("add a", "a")
+	f.commit("add b", "ab at noon")
+
+	failure := f.nextRun(true)
+	f.commit("add a", "a")
+	f.expectDumps(0)
+	f.commit("add b", "ab at night")
+	f.expectExternal("ab at night")
+	fake.Check(t, *failure)
 }
 
 func TestAWrongPredictionFailsTheRun(t *testing.T) {
 	for name, next := range map[string]func(*fixture){
 		"before a write to the cluster": func(f *fixture) { f.RecordExternal() },
 		"before a jump":                 func(f *fixture) { f.Poll(false) },
+		"before a crash":                func(f *fixture) { f.check(f.Confirm()) },
 		"before a request hides it":     func(f *fixture) { f.commit("repair", "a") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, failure := newPredictingFixture(t)
+			f := newLearningFixture(t)
+			failure := f.nextRun(true)
 			f.commit("add a", "something else")
 			next(f)
 			if !errors.Is(*failure, ErrMispredicted) || !f.WasMispredicted() {

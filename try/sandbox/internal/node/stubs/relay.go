@@ -19,7 +19,10 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 			request := client.Take()
 			connection.Request(request)
 			if r != nil {
-				r.beforeRequest(connection.Transaction())
+				r.beforeRequest()
+			}
+			if s.world.Err() != nil { // the controller may have crashed meanwhile
+				return
 			}
 			server.Write(request)
 			if isClientOpen = !client.Ended(); !isClientOpen {

@@ -37,7 +37,7 @@ type RunConfig struct {
 	Epoch time.Time          // when the first snapshot was taken
 	// MaySkipDumps permits the assumption that the dependency's state changes only when it runs.
 	MaySkipDumps bool
-	Known        KnownCommits // may be empty; needs MaySkipDumps
+	Known        KnownCommits // predicted with MaySkipDumps, and otherwise checked; may be empty
 
 	Journal Journal
 	Record  func(*protocol.WriteRecord) // completes the write in progress
@@ -59,8 +59,12 @@ type Run struct {
 	hasAppFiles   bool // at any time in the run
 	hasChanged    bool // the external state, likewise
 
-	observed        KnownCommits // only without RunConfig.MaySkipDumps
-	isUnconfirmed   bool         // the state is a prediction
+	// Without RunConfig.MaySkipDumps, the run lists its commits until one departs from RunConfig.Known.
+	observed    KnownCommits
+	lastRequest string // a key of those
+	hasDeparted bool
+
+	isUnconfirmed   bool // the state is a prediction
 	wasMispredicted bool
 
 	calls  calls
@@ -239,11 +243,14 @@ func (r *Run) observe(save func() error) bool {
 
 // save updates the external state in RunConfig.State.
 func (r *Run) save() error {
+	if r.isUnconfirmed {
+		return r.saveAfterPrediction()
+	}
 	s := r.stubs
 	lastDump := s.dump
 	hasRested, isCertain := r.hasRested()
 	save := s.saveFiles
-	if maySkip := hasRested && (isCertain || r.config.MaySkipDumps); !maySkip || r.isUnconfirmed {
+	if maySkip := hasRested && (isCertain || r.config.MaySkipDumps); !maySkip {
 		save, r.isDumpReal = s.Save, true
 	} else if !isCertain {
 		r.isDumpReal = false
@@ -252,11 +259,6 @@ func (r *Run) save() error {
 		return err
 	}
 	r.noteDump()
-	if r.isUnconfirmed && s.dump != lastDump {
-		r.wasMispredicted = true
-		return ErrMispredicted
-	}
-	r.isUnconfirmed = false
 	if hasRested && s.dump != lastDump {
 		r.needsAllDumps = true
 	}

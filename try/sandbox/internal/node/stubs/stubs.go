@@ -153,7 +153,7 @@ func (s *Stubs) openDependency(c *protocol.Campaign) error {
 		store:          s.store,
 		dumpCommand:    c.GetDependencyDump(),
 		restoreCommand: c.GetDependencyRestore(),
-		journalPath:    filepath.Join(root, dependencyKind, journalName),
+		directory:      filepath.Join(root, dependencyKind),
 	}
 	if c.GetPostgres() != nil {
 		dir := filepath.Join(root, "recipes")

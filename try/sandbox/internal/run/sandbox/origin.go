@@ -74,6 +74,10 @@ func (r *run) checkGoal() {
 		r.stop(notRepeated(observed + differingLogLine(goal.Logs, reached.Logs, r.sandbox.snapshots.Blob)))
 		return
 	}
+	if err := r.stubs.Confirm(); err != nil {
+		r.stop(notRepeated(err.Error()))
+		return
+	}
 	r.stop(errReached)
 	r.sandbox.world.Halt()
 }

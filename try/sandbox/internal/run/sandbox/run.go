@@ -459,6 +459,8 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 	}
 	if s.world.Virtual() && !r.stubs.NeedsAllDumps() {
 		ended.LongestWaitMs = r.longestWaitMs
+	}
+	if len(ended.LongestWaitMs) > 0 && !s.checks.HasWriteChecks() { // an invariant must see each real state
 		if ended.KnownCommits, err = r.stubs.SaveKnownCommits(); err != nil {
 			return err
 		}
