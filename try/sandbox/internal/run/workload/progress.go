@@ -57,6 +57,7 @@ type Progress struct {
 	due             int    // steps to apply as soon as possible
 	isOverdue       bool   // the system has converged before the next step
 	obstacle        string // why the last attempt to apply it failed
+	isApplying      bool   // ApplyDue is running
 	wasEarly        bool
 	hasClientFailed bool // it is not run again
 
@@ -151,6 +152,12 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 	if p.due == 0 || p.config.Clock.Now().Before(p.WaitsUntil()) {
 		return false
 	}
+	if p.isApplying { // the controller runs during its webhooks and during a client, and may trigger a fault
+		p.firstObstacle = cmp.Or(p.firstObstacle, "the user was already applying it")
+		return false
+	}
+	p.isApplying = true
+	defer func() { p.isApplying = false }()
 	state := p.config.State
 	next := p.steps[state.StepsDone]
 	if next.client != nil {

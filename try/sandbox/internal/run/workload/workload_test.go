@@ -131,6 +131,24 @@ func TestStepsBecomeTheRequestsOfKubectl(t *testing.T) {
 	expectEqual(t, "IsDeletion(4)", f.steps.IsDeletion(4), true)
 }
 
+// A step's request may call the controller's webhook, and the controller may then trigger an early step.
+func TestAStepThatIsUnderWayIsNotAppliedAgain(t *testing.T) {
+	f := newFixture(t, `steps {apply: "two.yaml"} steps {delete: "pod/p"}`, false)
+	hasTriggered := false
+	f.config.API = func(method, uri, contentType string, body []byte) (int, []byte, error) {
+		if !hasTriggered {
+			hasTriggered = true
+			f.ApplyMissed(1, func() {})
+		}
+		return f.server.send(method, uri, contentType, body)
+	}
+	f.Continue()
+	f.ApplyDue()
+	expectLines(t, "requests", f.requests, "PATCH namespaces/shop/configmaps/a", "PATCH namespaces/shop/configmaps/b")
+	expectEqual(t, "steps left", f.Left(), 1)
+	expectEqual(t, "FirstObstacle", f.FirstObstacle(), "the user was already applying it")
+}
+
 func TestAnUnknownKindIsReportedBeforeAnyRun(t *testing.T) {
 	_, input := fake.Input(t, `campaign {steps {delete: "unserved/a"}}`, nil)
 	_, err := planner.Plan(input.Workload)
