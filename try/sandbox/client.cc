@@ -31,6 +31,17 @@ Pipe NewPipe() {
   return {ends[0], ends[1]};
 }
 
+// Returns ", at FILE:LINE" for the first frame of the sandbox's own code in a Go stack trace, or
+// "".
+std::string PlaceOfCrash(std::istream& trace) {
+  constexpr std::string_view kOwnFile = "\tstopgap.dev/sandbox/";
+  for (std::string line; std::getline(trace, line);) {
+    if (line.starts_with(kOwnFile))
+      return ", at " + line.substr(kOwnFile.size(), line.find(' ') - kOwnFile.size());
+  }
+  return "";
+}
+
 }  // namespace
 
 SandboxClient::SandboxClient(const std::vector<std::string>& command, const std::string& log)
@@ -121,7 +132,8 @@ std::string SandboxClient::ExitReason() const {
   stream.seekg(log_start_);
   std::string last = not_started_;
   for (std::string line; std::getline(stream, line);) {
-    if (line.starts_with("panic: ") || line.starts_with("fatal error: ")) return line;
+    if (line.starts_with("panic: ") || line.starts_with("fatal error: "))
+      return line + PlaceOfCrash(stream);
     if (!line.empty()) last = std::move(line);
   }
   return last;

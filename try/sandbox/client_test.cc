@@ -28,6 +28,12 @@ TEST(SandboxClientTest, QuotesTheStartOfACrashReport) {
   }
 }
 
+TEST(SandboxClientTest, NamesTheLineOfACrash) {
+  EXPECT_EQ(ExitReasonAfter("panic: boom\n\ngoroutine 1 [running]:\n\truntime/panic.go:5 +0x1\n"
+                            "\tstopgap.dev/sandbox/internal/run/a.go:7 +0x3c\n"),
+            "panic: boom, at internal/run/a.go:7");
+}
+
 TEST(SandboxClientTest, QuotesTheLastLineButNoEarlierSandbox) {
   ExitReasonAfter("panic: earlier\n");
   EXPECT_EQ(ExitReasonAfter("ready\nno such file\n\n"), "no such file");
