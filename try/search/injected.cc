@@ -41,6 +41,12 @@ InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
   } else if (const auto at = absl::c_find(targets, fault.trigger().write()); at != targets.end()) {
     injected.sets = WordSetBy(reference, at - targets.begin(), snapshots);
   }
+  // With a background, a write does not show which of the two faults has hit it.
+  for (size_t i = 0; i < segment.writes && !fault.has_background(); ++i) {
+    const WriteRecord& write = segment.record->writes[i];
+    if (write.by() == WriteRecord::CONTROLLER && write.faulted())
+      injected.failed_writes.push_back(TargetAt(*segment.record, i, snapshots));
+  }
   return injected;
 }
 

@@ -48,8 +48,16 @@ bool FitsObject(const config::FaultMatch& match, const Fault& fault) {
 
 bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults) {
   return absl::c_any_of(faults, [&](const InjectedFault& injected) {
-    return FitsKind(match, injected) && FitsVerb(match, injected.fault) &&
-           FitsObject(match, injected.fault);
+    const auto fits = [&](const Fault& fault) {
+      return FitsVerb(match, fault) && FitsObject(match, fault);
+    };
+    const auto fits_write = [&](const WriteTarget& write) {
+      Fault at_write = injected.fault;
+      *at_write.mutable_trigger()->mutable_write() = write;
+      return fits(at_write);
+    };
+    return FitsKind(match, injected) &&
+           (fits(injected.fault) || absl::c_any_of(injected.failed_writes, fits_write));
   });
 }
 

@@ -21,6 +21,7 @@ struct InjectedFault {
   // config::StepNamesOf.
   std::string in_step = {};
   std::string sets = {};  // The first word that its write sets in a status: "status.phase=Copying".
+  std::vector<WriteTarget> failed_writes = {};  // A fault that lasts may hit more than its trigger.
 };
 using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
 

@@ -43,6 +43,15 @@ TEST(InjectedFaultTest, EachKeyNarrowsAMatch) {
   EXPECT_FALSE(Fits("{kind: [crash]}", faults));
 }
 
+TEST(InjectedFaultTest, ARejectionMatchesEachWriteThatItHasHit) {
+  InjectedFault rejection = RejectedStatusWrite();
+  WriteTarget& later = rejection.failed_writes.emplace_back(rejection.fault.trigger().write());
+  later.set_verb("patch");
+  later.set_name("b");
+  EXPECT_TRUE(Fits("{kind: [rejected-write], verb: patch, object: Task */b}", {rejection}));
+  EXPECT_FALSE(Fits("{kind: [rejected-write], verb: patch, object: Task */a}", {rejection}));
+}
+
 TEST(InjectedFaultTest, AMisspelledVerbIsInvalid) {
   const std::string file = "rules: [{match: {fault: [{kind: [crash], verb: craete}]}}]";
   EXPECT_NE(config::ParseFile(file, "").status().message().find("verb: expected one of create"),

@@ -1953,6 +1953,7 @@ type FaultMatch struct {
 	// and `send` is a command to a real container.
 	//
 	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
+	// A fault that lasts, such as `rejected-write`, matches each write that it has hit.
 	Verb *string `protobuf:"bytes,2,opt,name=verb" json:"verb,omitempty"`
 	// A kind or a pattern for the written object. For a fault of reads or watches, their kind.
 	Object        *string `protobuf:"bytes,3,opt,name=object" json:"object,omitempty"`
