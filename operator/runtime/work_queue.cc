@@ -13,7 +13,8 @@ void WorkQueue::Add(const api::Key& key, int64_t delay_ms) {
   const std::lock_guard lock(mutex_);
   const int64_t due_ms = MonotonicMs() + delay_ms;
   if (const auto found = queued_.find(key); found != queued_.end()) {
-    if (found->second->first <= due_ms) return;
+    // Take waits for whole milliseconds, so the key may be due although Take still sleeps.
+    if (found->second->first <= due_ms) return changed_.notify_one();
     timeline_.erase(found->second);
   }
   queued_[key] = timeline_.emplace(due_ms, key);
