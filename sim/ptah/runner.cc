@@ -400,8 +400,17 @@ void ReportMigrationApply(const RunView& view, ExitCause cause, RunReport& repor
   AddVersions(view, *report.frame.mutable_migration_run());
 }
 
+// Only a connection shows the runner which database it has.
+void ForgetDatabase(RunReport& report) {
+  report.frame.clear_target_identity_digest();
+  report.frame.clear_observed_dialect();
+}
+
 // Reports a mutating run that made no change.
 void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
+  const bool ends_before_connecting =
+      refusal == Refusal::kNone || refusal == Refusal::kIncomplete || refusal == Refusal::kTooLate;
+  if (ends_before_connecting) ForgetDatabase(report);
   switch (refusal) {
     case Refusal::kNone:
       return ReportNotStarted("Stopped", "asked to stop before the child was started", report);
@@ -610,12 +619,12 @@ RunReport ReportOf(const RunView& view, ExitCause cause) {
   RunReport report = Identified(view);
   if (cause == ExitCause::kProtocolMismatch) {
     report.frame.set_protocol_version(view.instructions.protocol_version + 1);
+    ForgetDatabase(report);
     ReportNotStarted(api::kProtocolMismatchCode, "unsupported runner protocol version", report);
     return report;
   }
   if (cause == ExitCause::kOutage) {
-    report.frame.clear_target_identity_digest();
-    report.frame.clear_observed_dialect();
+    ForgetDatabase(report);
     if (view.instructions.mutating || view.instructions.reads) {
       ReportNotStarted("DatabaseUnreachable", "the database is unreachable", report);
     } else {
