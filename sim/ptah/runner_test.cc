@@ -529,6 +529,7 @@ TEST(RunnerTest, NoChildIsStartedAfterDispatchNotAfter) {
 
   EXPECT_EQ(at.TheDatabase().files[0].committed, 0);
   EXPECT_EQ(at.Frame()->child_exit_code(), -1);
+  EXPECT_EQ(at.Frame()->target_identity_digest(), "");
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
 
