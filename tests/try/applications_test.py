@@ -116,6 +116,7 @@ class TestPostgres:
             CREATE SCHEMA b; CREATE TABLE b.volumes (users int)"""))
         schedule = directory / "schedules/latest/1.schedule"
         assert "predicts_commits: true" in schedule.read_text()
+        assert "is not dumped after each commit" in schedule.with_name("report.html").read_text()
         assert "reproduced exactly" in Program(try_program, CASES).run(
             1, "replay", schedule, "--trust")
 

@@ -410,6 +410,11 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
     result.add_notes("runs are not reproducible: " + search.exploration.nondeterminism);
     campaign.add_limits("the runs are not deterministic");
   }
+  if (!search.session.pool().known_commits().empty()) {
+    result.add_notes(
+        "SQL that repeats the reference run is not dumped after each commit, so a brief effect "
+        "of the server's clock may be missed; `whole-runs` dumps each");
+  }
   const auto& writes = search.reference.run->writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), IsFaultTarget);

@@ -85,6 +85,7 @@ class Session {
   bool was_interrupted() const;
 
   WorkerPool& pool() { return pool_; }
+  const WorkerPool& pool() const { return pool_; }
   JudgingRunner& judging_runner() { return judging_runner_; }
   SnapshotStore& snapshots() { return snapshots_; }
   Activity& activity() { return activity_; }
