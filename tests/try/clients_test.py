@@ -102,7 +102,7 @@ def test_client_node(campaigns):
     built = build("node", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund",
                   f"--cache={STATE}/clients/npm")
     campaigns.check([TOOLCHAINS / "node", built / "controller.js"],
-                    "Task default/backup: status.phase is InProgress instead of Ready",
+                    "Missing ConfigMap default/backup",
                     'Task: object.status.phase == "Ready"')
 
 
