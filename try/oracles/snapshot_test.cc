@@ -91,6 +91,15 @@ TEST_F(SnapshotStoreTest, AnAddressStandsForItsPodAlsoAsAKey) {
   EXPECT_FALSE(DescribeAll(snapshots, put("1", "1"), put("2", "1")).empty());
 }
 
+TEST(MaskTest, AGeneratedKeyHasAWellFormedPath) {
+  protocol::Facts facts;
+  facts.add_fields()->set_path(absl::StrCat("status.members[", kUid, "].ready"));
+  facts.add_fields()->set_path(absl::StrCat("status.byId.", kOtherUid));
+  const Content content = Masked(facts, [](const std::string& text) { return text; }, {});
+  EXPECT_EQ(content.symbols, (std::map<std::string, Texts>{{"status.byId.*", {kOtherUid}},
+                                                           {"status.members[*]", {kUid}}}));
+}
+
 TEST_F(SnapshotStoreTest, ShowsALongValueWhereItDiffers) {
   SnapshotStore snapshots(directory_);
   const auto describe = [&](const std::string& a, const std::string& b) {

@@ -79,11 +79,12 @@ std::string MaskedPath(const std::string& path, const Patterns& keys, Content& c
   for (size_t at = 0, end = 0; at < path.size(); at = end + 1) {
     end = std::min(path.find_first_of(kKeySeparators, at), path.size());
     const std::string key = path.substr(at, end - at);
-    const std::string text =
-        key.starts_with('#') ? key : MaskedText(key, GenericPath(masked) + "*", keys, content);
+    const bool names_item = masked.ends_with('[');
+    const std::string place = GenericPath(masked) + (names_item ? "*]" : "*");
+    const std::string text = key.starts_with('#') ? key : MaskedText(key, place, keys, content);
     if (text == key) {
       masked += key;
-    } else if (masked.ends_with('[')) {
+    } else if (names_item) {
       masked += "#" + key;
     } else {
       absl::StrAppend(&masked, text, "[#", key, "]");
