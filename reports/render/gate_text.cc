@@ -293,7 +293,7 @@ std::string DepthText(const GateReport& report) {
   if (unbounded == report.scenarios_size()) return absl::StrCat(kAnyNumberOfFaults, " in a run");
   if (report.quick()) {
     const auto writes = absl::c_count_if(report.coverage().writes(), IsStoppedAt);
-    return absl::StrCat("a crash before and after ", Plural(writes, "kind"), " of write");
+    return absl::StrCat("a crash at ", Plural(writes, "kind"), " of write");
   }
   if (bounds.empty()) return "the search ended early";
   const std::string least = bounds.size() > 1 ? absl::StrCat(*bounds.begin()) : "up";
