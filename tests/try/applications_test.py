@@ -58,7 +58,7 @@ class TestDependency:
     @pytest.mark.nightly
     def test_real_time_does_not_lose_the_data_silently(self, stopgap):
         settings = {"dependency": f"exec {PROGRAM} server", "real-time": True, "real-horizon": "1s"}
-        assert "a crash would lose the data" in stopgap(3, "try", "gives_advice", settings)
+        assert "a crash would lose the data" in stopgap(3, "try", "needs_its_data", settings)
 
 
 @pytest.mark.installs("postgres")
