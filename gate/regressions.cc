@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/command.h"
 #include "base/files.h"
@@ -19,6 +20,7 @@
 #include "model/catalog/assumptions.h"
 #include "model/judge/properties.h"
 #include "model/passes/prepare.h"
+#include "model/scenarios/scenario.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
@@ -144,6 +146,7 @@ const char* VerdictName(model::ReplayResult::Outcome outcome) {
 }
 
 absl::Status SaveRegression(const std::string& name, const std::string& from,
+                            const model::LoadedScenario& scenario,
                             const model::ReplayResult& result) {
   if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -165,7 +168,17 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
   if (!rerecords && std::filesystem::exists(file, error)) {
     return absl::AlreadyExistsError(absl::StrCat(file, ": already exists"));
   }
-  return base::WriteFile(file, engine::FormatSchedule(result.recorded));
+  engine::Schedule schedule = result.recorded;
+  const bool is_outside_checkout = std::filesystem::path(scenario.path).is_absolute();
+  if (is_outside_checkout) {
+    const std::string text = model::FormatScenario(*scenario.scenario);
+    ASSIGN_OR_RETURN(const model::LoadedScenario copy,
+                     model::ScenarioFromLines(name, absl::StrSplit(text, '\n', absl::SkipEmpty())));
+    schedule.scenario = copy.path;
+    schedule.scenario_sha256 = copy.sha256;
+    schedule.scenario_lines = copy.lines;
+  }
+  return base::WriteFile(file, engine::FormatSchedule(schedule));
 }
 
 absl::StatusOr<std::vector<reports::RegressionReport>> ListRegressions() {

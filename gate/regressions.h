@@ -25,10 +25,11 @@ std::string MessageOf(model::Property property, const engine::Timeline& timeline
 const char* VerdictName(model::ReplayResult::Outcome outcome);
 
 // Saves the replay of the file `from` as scenarios/regressions/NAME.schedule. If `from` is that
-// file, it is re-recorded, even if it diverged. Errors: InvalidArgument for a bad name;
-// FailedPrecondition if the replay did not pass; AlreadyExists if the name is taken; as
-// base::WriteFile.
+// file, it is re-recorded, even if it diverged. A `scenario` from outside scenarios/ is stored in
+// the regression. Errors: InvalidArgument for a bad name; FailedPrecondition if the replay did not
+// pass; AlreadyExists if the name is taken; as base::WriteFile.
 absl::Status SaveRegression(const std::string& name, const std::string& from,
+                            const model::LoadedScenario& scenario,
                             const model::ReplayResult& result);
 
 // Returns a report for each regression of the checkout, sorted by file. Each report has the file's

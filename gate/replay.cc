@@ -151,7 +151,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   }
   const bool written = WriteReplayOutputs(options.outputs, file, result);
   if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(result), written);
-  RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, result));
+  RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, scenario, result));
   std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
   return base::FinalExitCode(base::kExitOk, written);
 }

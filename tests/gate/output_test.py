@@ -106,6 +106,27 @@ def run_shard(gate, number, code):
     return [pathlib.Path(one["file"]).stem for one in report["regressions"]]
 
 
+def test_a_saved_regression_needs_no_file_outside_the_checkout(gate):
+    schedule = (TREE / "scenarios/regressions/failed-pass-is-silent.schedule").read_text()
+    in_tree = re.search(r'^scenario: "(.*)"', schedule, re.M)[1]
+    outside = gate.directory / "mine.textproto"
+    shutil.copy(TREE / in_tree, outside)
+    (gate.directory / "found.schedule").write_text(schedule.replace(in_tree, str(outside)))
+
+    gate.report(0, "replay found.schedule --save-regression kept", gate.directory)
+    outside.unlink()
+    gate.report(0, "replay scenarios/regressions/kept.schedule", gate.directory)
+
+
+def test_saving_a_regression_refuses_a_violation_and_a_taken_name(gate):
+    plant_regression(gate)
+    violating = "replay scenarios/regressions/planted.schedule"
+    passing = "replay scenarios/regressions/lease-for-a-retired-claim.schedule"
+    assert "still violates" in gate.report(2, f"{violating} --save-regression new", gate.directory)
+    assert "already exists" in gate.report(
+        2, f"{passing} --save-regression planted", gate.directory)
+
+
 def test_shards_divide_the_regressions(gate):
     plant_regression(gate)
     assert run_shard(gate, 1, code=0) == ["lease-for-a-retired-claim"]
