@@ -330,6 +330,9 @@ CASES = (
          only("failed-pod"), id="app-e850c0d4"),
     *bug("fix-blocked", "main never meets `expect` after a rollback", "takes that step back",
          CHANGE, only("broken-rollout"), replays=True),
+    # The step sets the size to 1, which is also the tag of the unchanged image.
+    Case("image-is-not-new", campaign("pods-not-rolled", CHANGE, only("broken-rollout"),
+                                      variant="fixed"), output=r"broken-rollout \(1\)"),
     *bug("rollback-ignored", "keeps the broken revision", "takes that step back", CHANGE,
          only("broken-rollout")),
     *bug("restores-again", "Job shop/restore was run more than once", "shop/db-1 ends",

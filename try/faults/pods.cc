@@ -63,6 +63,21 @@ bool RunsForAWhile(const Object& pod, size_t creation, const PlanInput& input) {
   return false;
 }
 
+bool IsImage(const std::string& path) { return path.ends_with("].image"); }
+
+// Returns the images of the Pods that were created before `step`.
+Texts ImagesBefore(int32_t step, const PlanInput& input) {
+  Texts images;
+  for (size_t i = 0; i < input.targets.size(); ++i) {
+    const Object* pod = input.targets[i].step() < step ? PodCreatedBy(i, input) : nullptr;
+    if (pod == nullptr) continue;
+    for (const auto& [path, value] : pod->fields) {
+      if (IsImage(path)) images.insert(value.text);
+    }
+  }
+  return images;
+}
+
 }  // namespace
 
 Faults ForVictims(const Fault& fault, Victims victims,
@@ -171,12 +186,13 @@ std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before
   const int32_t step = before.step() + 1;
   const Texts values =
       ValuesOfStep(step, input.reference, input.snapshots.Get(before.snapshot()), input.snapshots);
+  const Texts earlier = ImagesBefore(step, input);
   const auto is_new_image = [&](const auto& field) {
     const std::string& image = field.second.text;
     const auto names_it = [&](const std::string& value) {
       return image == value || image.ends_with(":" + value);
     };
-    return field.first.ends_with("].image") && absl::c_any_of(values, names_it);
+    return IsImage(field.first) && !earlier.contains(image) && absl::c_any_of(values, names_it);
   };
   for (size_t i = 0; i < input.targets.size(); ++i) {
     const Object* pod = input.targets[i].step() == step ? PodCreatedBy(i, input) : nullptr;

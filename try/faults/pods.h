@@ -46,8 +46,9 @@ std::string OmittedVictims(const PlanInput& input);
 enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs, kRunningForAWhile };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
-// Returns the first Pod of a step with this lifetime whose image has a value that the
-// step has changed. `before` is the point before the step. The result is a Fault.pod, or "".
+// Returns the first Pod of a step with this lifetime whose image has a value that the step has
+// changed. An image of an earlier Pod does not count, because a rollback may need it. `before` is
+// the point before the step. The result is a Fault.pod, or "".
 enum class Lifetime : uint8_t { kOneOff, kLongRunning };
 std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before,
                             const PlanInput& input);
