@@ -3,8 +3,10 @@
 import os
 
 import kube
-from common import FIXED, case, job_spec, memory, owned_by
-from kube import ensure, get, name_of, set_status
+from common import FIXED, case, job_spec, memory, owned_by, timestamp
+from kube import create, ensure, get, name_of, patch, set_status
+
+LONG_AGO = "2000-01-01T00:00:00Z"
 
 
 def current(app):
@@ -29,6 +31,21 @@ def stuck_recovering(app):
     if memory or FIXED:
         ensure("ConfigMap", "settings")
         set_status(app, phase="Ready")
+
+
+@case()
+def claims_repair(app):
+    """Repairs at most once a day. Unless FIXED, it stores the time before it makes the repair."""
+    log = ensure("ConfigMap", "log", data={"repaired": LONG_AGO})
+    if not get("Secret", "login"):
+        create("Secret", "login")
+        create("ConfigMap", "settings")
+    elif not get("ConfigMap", "settings") and log["data"]["repaired"][:10] != timestamp()[:10]:
+        if FIXED:
+            create("ConfigMap", "settings")
+        patch(log, data={"repaired": timestamp()})
+        ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready")
 
 
 @case()

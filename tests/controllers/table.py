@@ -252,6 +252,8 @@ CASES = (
          output="cannot start: it has the scheduling gate example.dev/quota", is_inconclusive=True),
     *bug("stuck-recovering", "ConfigMap shop/settings|status.phase", "crashes.*; then .*crashes",
          only("crash")),
+    *bug("claims-repair", "Missing ConfigMap shop/settings",
+         'crashes after "create Secret.*; then .*"patch ConfigMap shop/log', only("crash")),
     *bug("middle-phase", "ConfigMap shop/migrated", r"\[status.phase=",
          only("lost-response")),
     Case("fine-list-watch", campaign("fine-list-watch", only("race"))),

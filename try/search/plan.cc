@@ -43,13 +43,21 @@ Plan::Plan(const Reference& reference, Session& session)
   rated_ = Rate(first_, WholeRun({.snapshot = start}, reference_), snapshots_);
 }
 
-// The key also covers the properties of a history that change the planner's choice of faults.
+// The key also covers the properties of a history that change the planner's choice of faults,
+// and the group of a masked change that the first or the second crash follows.
 engine::Key128 Plan::KeyOf(const History& history) {
   const engine::Key128 key = oracle_.KeyOf(history);
+  // Without this bound, a random value that each process writes could make the search endless.
+  const bool keeps_masked_changes = history.size() <= 2;
+  const Segment& crash = history.back();
+  const std::string masked_change = keeps_masked_changes && FollowsMaskedChange(crash, snapshots_)
+                                        ? GroupOf(crash.record->writes[crash.writes - 1])
+                                        : "";
   const base::Hash128 hash = base::Hasher()
                                  .Hash({key.hi, key.lo})
                                  .Bool(history[0].request.old_version)
-                                 .Bool(EndsConverged(history.back()))
+                                 .Bool(EndsConverged(crash))
+                                 .Text(masked_change)
                                  .Finish();
   return {hash.hi, hash.lo};
 }
@@ -88,7 +96,7 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   const auto hit =
       absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });
   const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
-  // After a fault, equal states must merge, or the search would never end.
+  // After a fault, the masked changes of one group merge, or the runs would be quadratic in them.
   const bool is_fault_free = history.size() == 1 && !whole.request.has_fault();
   for (const Segment& crash : CrashesOf(whole, snapshots_)) {
     history.back() = crash;
