@@ -21,7 +21,7 @@ class TargetLockTest : public ::testing::Test {
  protected:
   TargetLockTest() : digest_(api::DigestOf("realm")), client_(env_, "manager") {}
 
-  Request RequestOf(const std::string& operation, const std::string& expected = "") const {
+  Request RequestOf(absl::string_view operation, absl::string_view expected = "") const {
     return {.coordination_digest = digest_,
             .resource_uid = "uid-schema",
             .operation_id = operation,
