@@ -55,7 +55,8 @@ def text(source):
     """Renames the kind and its fields in a manifest or in settings."""
     import re  # See wire.py.
 
-    source = re.sub(r"\b(App|app)(s?)\b(?!\.py|\.yaml|-stub)", lambda m: word(m[1]) + m[2], source)
+    source = re.sub(r"\b(App|app)(s?)\b(?!\.py|\.yaml|-stub|/v1)", lambda m: word(m[1]) + m[2],
+                    source)
     source = re.sub(r"(?<=status\.)(?!lastSuccessfulTime|succeeded)\w+", lambda m: word(m[0]),
                     source)
     return re.sub(r"(?<=^spec: )\{image: (.*), size", lambda m: (
