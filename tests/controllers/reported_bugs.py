@@ -120,8 +120,10 @@ def two_down(app):
     """Replaces Pods one at a time, but tracks the current replacement only in memory."""
     image = get("App", name_of(app))["spec"]["image"]
     pods = {name: keep_pod(name, spec=pod_spec(image)) for name in ("db-0", "db-1")}
-    for pod in pods.values():
+    for name, pod in pods.items():
         if not is_ready(pod) and pod["spec"]["containers"][0]["image"] != image:
+            if not is_terminating(pod):
+                memory.setdefault("turn", []).append(name)
             delete(pod)  # It serves nobody, and may never become ready.
     awaited = pods if FIXED else memory.get("turn", [])
     if not all(is_ready(pods[name]) for name in awaited):
