@@ -321,6 +321,22 @@ void AddLinks(const Difference& one, const std::string& calls, const WriteRecord
   }
 }
 
+// Returns the rollout that explains a needlessly deleted Pod, if the controller has changed the
+// template of the Pod's owner since the fault.
+std::optional<Difference> RolloutBehind(const Difference& one, const Course& failing) {
+  const bool deletes_owned_pod = one.kind == kDeleted && one.object.kind == "Pod" && one.owner;
+  if (!deletes_owned_pod || failing.reactions.empty()) return std::nullopt;
+  const Object* owner = failing.states.back()->Find(*one.owner);
+  if (owner == nullptr) return std::nullopt;
+  Difference rollout = {.kind = kRolled, .object = *one.owner, .step = one.step};
+  rollout.owner = owner->owner;
+  rollout.stem = owner->stem;
+  const Snapshot& before_reaction = *failing.states[*failing.reactions.begin() - 1];
+  if (Probe(before_reaction, rollout) == Probe(*failing.states.back(), rollout))
+    return std::nullopt;
+  return rollout;
+}
+
 // Returns the roots at the first write that is wrong or missing.
 Roots RootsOfDeparture(const History& history, const Differences& differences,
                        const History& reference, SnapshotStore& snapshots) {
@@ -350,6 +366,13 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
       root.path = FamilyOfEntry(root.path);
     }
     roots.insert(root);
+    // A rule accepts a rollout after a fault of a Pod, so only the Pods that it deletes show it.
+    const std::optional<Difference> rollout = RolloutBehind(one, failing);
+    if (rollout && !HarmfulWriteOf(one, history, reference, snapshots)) {
+      Root link = RootAt(earliest, *rollout, calls_of(*rollout));
+      link.only_connects = true;
+      roots.insert(link);
+    }
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
       AddLinks(one, calls, *failing.faulted, snapshots, roots);
