@@ -21,6 +21,23 @@ def pytest_addoption(parser):
     parser.addoption("--seed", default="1", help="for the nightly tests with random inputs")
 
 
+class FailurePrinter:
+    """Names each failed test at once. A session that is killed never prints pytest's summary."""
+
+    def __init__(self, config):
+        self.config = config
+
+    @pytest.hookimpl(trylast=True)  # After the letter that pytest prints for the test.
+    def pytest_runtest_logreport(self, report):
+        if report.failed:
+            terminal = self.config.get_terminal_writer()
+            terminal.write(f"\nfailed: {report.nodeid}\n", flush=True)
+
+
+def pytest_configure(config):
+    config.pluginmanager.register(FailurePrinter(config))
+
+
 def tier_of(item):
     """Returns the tier of a test, and for a nightly one its stage."""
     quick, nightly = map(item.get_closest_marker, ("quick", "nightly"))

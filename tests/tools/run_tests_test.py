@@ -114,6 +114,14 @@ class TestCounts:
         code, line = ending(run_tests(host, "test_new", "Ticks"))
         assert code == 1 and re.fullmatch("[01] passed, [12] failed", line)
 
+    def test_a_failure_is_named_although_pytest_is_killed_later(self, host):
+        add_tests(host, "@pytest.fixture\n"
+                        "def kills_pytest():\n"
+                        "    yield\n"
+                        "    os.kill(os.getpid(), 9)\n"
+                        "def test_new(kills_pytest): assert False")
+        assert "failed: tests/gate/new_test.py::test_new" in run_tests(host, "test_new").out
+
     def test_a_go_package_counts_as_its_tests(self, host):
         events = [("pass", "TestA"), ("pass", "TestB"), ("skip", "TestC"), ("run", "TestD"),
                   ("output", "TestD", "belongs to the full tier"), ("skip", "TestD")]
