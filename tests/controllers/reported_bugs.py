@@ -28,9 +28,9 @@ def password_emptied(app):
 
 
 @case()
-def rolls_deployment(app):
+def rolls_deployment(app, kind="Deployment"):
     """Keeps the last applied settings in memory, so every restart rolls the Pods."""
-    workload = ensure("Deployment", "db", spec=workload_spec(1))
+    workload = ensure(kind, "db", spec=workload_spec(1))
     wanted = app["spec"]["image"]
     stored = workload["spec"]["template"]["metadata"].get("annotations", {}).get("settings")
     if (stored if FIXED else memory.get("settings")) != wanted:
@@ -40,6 +40,18 @@ def rolls_deployment(app):
         log_damage(stored == wanted and any(map(is_ready, list_objects("Pod"))),
                    "ready Pods were rolled needlessly")
     set_status(app, phase="Ready")
+
+
+@case("Secret")
+def rolls_and_deletes(app):
+    """Has the bug of rolls_deployment, and deletes a Pod if a login's check was interrupted."""
+    if get("Secret", "login") and not get("ConfigMap", "checked"):
+        if get("ConfigMap", "checking"):
+            delete(list_objects("Pod")[0])
+            memory["settings"] = app["spec"]["image"]  # This process rolls nothing.
+        ensure("ConfigMap", "checking")
+        create("ConfigMap", "checked")
+    rolls_deployment(app, "StatefulSet")
 
 
 def keep_claim(app, mounted):

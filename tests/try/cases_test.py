@@ -113,6 +113,14 @@ def test_case(try_program, case, reports):
     check_case(try_program, narrowed(case), reports)
 
 
+def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):
+    settings = table.campaign("rolls-and-deletes", table.only("crash"),
+                              {"steps": [{"apply": "objects/login.yaml"}]})
+    _, result = run_case(try_program, table.Case("two-bugs", settings, finding="two"), reports)
+    assert sorted(bug["title"] for bug in result["causes"]) == [
+        "Pod shop/db-0 is deleted needlessly", "StatefulSet shop/db has its Pods rolled needlessly"]
+
+
 @pytest.mark.nightly(stage="try")
 @each_case
 def test_case_with_all_faults(try_program, case, reports):
