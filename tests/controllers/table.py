@@ -288,7 +288,7 @@ CASES = (
          "status.(phase|observedGeneration)", "crashes"),
     # The same bug is a finding of its own here, because an informer that has ended looks alike.
     Case("status-skipped-in-outage", campaign("status-skipped", CHANGE, only("api-outage")),
-         "no longer reacts", "API server is down"),
+         "leaves a step undone", "API server is down"),
     Case("status-skipped-fixed", campaign("status-skipped", CHANGE, variant="fixed"),
          short=("crash", "downtime", "api-outage")),
     *bug("lease-abandoned", "status.observedGeneration", "cannot renew", CHANGE,

@@ -645,7 +645,7 @@ TEST_F(RecoveryTest, NoFieldKeepsTheAddressOfALostPod) {
 }
 
 TEST_F(RecoveryTest, TheControllerReactsToALaterStep) {
-  Expect("bug: the controller no longer reacts", outage_, [](Cluster& c) {
+  Expect("bug: the controller leaves a step undone", outage_, [](Cluster& c) {
     c.Install();
     c.Hit("");
     c.Step();
