@@ -49,6 +49,16 @@ def claims_repair(app):
 
 
 @case()
+def notes_its_start(app):
+    """Is correct. Each process stores the time of its start."""
+    started = memory.setdefault("started", timestamp())
+    log = ensure("ConfigMap", "log", data={"started": started})
+    if log["data"]["started"] != started:
+        patch(log, data={"started": started})
+    set_status(app, phase="Ready")
+
+
+@case()
 def middle_phase(app):
     """Unless FIXED, it skips the migration after an error at the second of three phases."""
     app, phase = current(app)

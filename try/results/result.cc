@@ -415,6 +415,11 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
         "SQL that repeats the reference run is not dumped after each commit, so a brief effect "
         "of the server's clock may be missed; `whole-runs` dumps each");
   }
+  if (search.exploration.has_skipped_masked_crash) {
+    result.add_notes(
+        "after two crashes, no further one follows a write that changes only a timestamp or a "
+        "random value");
+  }
   const auto& writes = search.reference.run->writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), IsFaultTarget);

@@ -167,6 +167,7 @@ Exploration Executor::Finish() && {
                                              session_.campaign().states_max(),
                                              " states; raise states-max in stopgap.yaml"));
   }
+  found_.has_skipped_masked_crash = plan_.has_skipped_masked_crash();
   pending_.clear();
   ReportQueue();
   session_.pool().DropQueued();

@@ -10,6 +10,10 @@
 namespace try_ {
 namespace {
 
+// The crashes of a history that may follow a masked change. Without this bound, a random value that
+// each process writes could make the search endless.
+constexpr size_t kMaskedCrashesMax = 2;
+
 // Returns whether the controller has changed something, inside the cluster or outside.
 bool IsEffectOfController(const WriteRecord& write) {
   const bool is_own = write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
@@ -47,8 +51,7 @@ Plan::Plan(const Reference& reference, Session& session)
 // and the group of a masked change that the first or the second crash follows.
 engine::Key128 Plan::KeyOf(const History& history) {
   const engine::Key128 key = oracle_.KeyOf(history);
-  // Without this bound, a random value that each process writes could make the search endless.
-  const bool keeps_masked_changes = history.size() <= 2;
+  const bool keeps_masked_changes = history.size() <= kMaskedCrashesMax;
   const Segment& crash = history.back();
   const std::string masked_change = keeps_masked_changes && FollowsMaskedChange(crash, snapshots_)
                                         ? GroupOf(crash.record->writes[crash.writes - 1])
@@ -102,8 +105,12 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
     history.back() = crash;
     if (crash.writes < before_fault) continue;
     const bool is_new_state = states_.insert(KeyOf(history)).second;
-    if (is_new_state || (is_fault_free && FollowsMaskedChange(crash, snapshots_)))
+    const bool is_masked = FollowsMaskedChange(crash, snapshots_);
+    if (is_new_state || (is_fault_free && is_masked)) {
       Continue(history, runs);
+    } else if (is_masked && history.size() > kMaskedCrashesMax) {
+      has_skipped_masked_crash_ = true;
+    }
   }
 }
 

@@ -31,6 +31,10 @@ class Plan {
   // The number of distinct states from which the controller is restarted.
   size_t states() const { return states_.size(); }
 
+  // Whether After has left out a third or later crash, because the write before it has changed only
+  // masked values, such as a timestamp.
+  bool has_skipped_masked_crash() const { return has_skipped_masked_crash_; }
+
  private:
   engine::Key128 KeyOf(const History& history);
   void Continue(const History& history, std::vector<PlannedRun>& runs) const;
@@ -44,6 +48,7 @@ class Plan {
   const RunRecord& reference_;
   std::set<std::string> usual_;  // The groups of the reference run's writes.
   std::set<engine::Key128> states_;
+  bool has_skipped_masked_crash_ = false;
   std::vector<PlannedRun> first_;
   RatedPlan rated_;
 };
