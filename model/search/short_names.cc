@@ -59,6 +59,18 @@ bool RemoveLastWord(absl::string_view word, std::string& text) {
   return true;
 }
 
+// The API server names an object as `jobs.batch "NAME"`. Removes the part before NAME from the end
+// of `text`, if its kind has the word `noun`. Returns whether it was there.
+bool RemoveKindAndQuote(absl::string_view noun, std::string& text) {
+  absl::string_view before = text;
+  if (!absl::ConsumeSuffix(&before, " \"")) return false;
+  const size_t start = before.rfind(' ') + 1;  // 0 if the kind is the first word.
+  const std::string kind = absl::AsciiStrToLower(before.substr(start));
+  if (!absl::StrContains(kind, absl::AsciiStrToLower(noun))) return false;
+  text.resize(start);
+  return true;
+}
+
 }  // namespace
 
 void ShortNames::Add(Named named) {
@@ -115,7 +127,10 @@ std::string ShortNames::NameOf(const Named& named) const {
                       needs_owner ? " of " + named.owner : "");
 }
 
-void ShortNames::AppendWord(absl::string_view word, std::string& text) {
+// Moves the first word of `rest` to the end of `text`, in its short form.
+void ShortNames::MoveWord(absl::string_view& rest, std::string& text) {
+  const absl::string_view word = rest.substr(0, std::max<size_t>(WordLength(rest), 1));
+  rest.remove_prefix(word.size());
   const absl::string_view kind = word.substr(0, word.rfind('/') + 1);  // "job/", or empty.
   const std::string id = api::WithShortDigests(word.substr(kind.size()));
   // A chunk and its ConfigMap share a name. Only the words before that name tell which is meant.
@@ -131,6 +146,7 @@ void ShortNames::AppendWord(absl::string_view word, std::string& text) {
     const size_t number = other_ids_.try_emplace(id, other_ids_.size() + 1).first->second;
     return absl::StrAppend(&text, kind, "<id ", number, ">");
   }
+  if (absl::StartsWith(rest, "\"") && RemoveKindAndQuote(named->noun, text)) rest.remove_prefix(1);
   // The short name also replaces the words that introduce the long one: "the Job NAME".
   if (RemoveLastWord(named->noun, text) ||
       (named->is_operation && (RemoveLastWord("run", text) || RemoveLastWord("operation", text))))
@@ -140,11 +156,7 @@ void ShortNames::AppendWord(absl::string_view word, std::string& text) {
 
 std::string ShortNames::Shorten(absl::string_view text) {
   std::string shortened;
-  while (!text.empty()) {
-    const size_t length = std::max<size_t>(WordLength(text), 1);
-    AppendWord(text.substr(0, length), shortened);
-    text.remove_prefix(length);
-  }
+  while (!text.empty()) MoveWord(text, shortened);
   return shortened;
 }
 

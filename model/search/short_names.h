@@ -41,7 +41,7 @@ class ShortNames {
   void AddObject(lifecycle::api::Kind kind, const std::string& name,
                  const sim::OperationTruth* operation);
   std::string NameOf(const Named& named) const;
-  void AppendWord(absl::string_view word, std::string& text);
+  void MoveWord(absl::string_view& rest, std::string& text);
 
   std::vector<Named> named_;                 // In order of appearance.
   std::map<std::string, size_t> other_ids_;  // Their numbers.

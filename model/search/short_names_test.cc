@@ -28,6 +28,8 @@ TEST(ShortNamesTest, AnObjectHasOneNameHoweverATextIntroducesIt) {
   names.Learn(WorldWithOperation('a', "Apply", {kApplyJob}));
   for (const std::string prefix : {"", "job/", "Job ", "the Job "})
     EXPECT_EQ(names.Shorten("deletes " + prefix + kApplyJob + "."), "deletes the Job.");
+  EXPECT_EQ(names.Shorten(std::string("jobs.batch \"") + kApplyJob + "\" already exists"),
+            "the Job already exists");
   EXPECT_EQ(names.Shorten("schema/a: the run sha256:aaaaaaaa... was forgotten"),
             "schema/a: the Apply was forgotten");
 }
