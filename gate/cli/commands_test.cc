@@ -602,8 +602,8 @@ TEST(ReplayTest, WarnsAboutChangedStates) {
   Printed([&] { EXPECT_EQ(Replay({file}), base::kExitFailed); });
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             absl::StrCat("stopgap: ", file, ":", first,
-                         ": entry 0 leads to a different state than recorded: changed "
-                         "memory\n"));
+                         ": the schedule still applies, but entry 0 leads to another state than "
+                         "recorded, as it may after a change to the code: changed memory\n"));
 }
 
 }  // namespace

@@ -557,7 +557,9 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
       other && request.compares_states && !followed.divergence && *other < replayed.steps.size()) {
     result.warnings.push_back(
         At(file, file.entry_lines[*other],
-           absl::StrCat("entry ", *other, " leads to a different state than recorded: ",
+           absl::StrCat("the schedule still applies, but entry ", *other,
+                        " leads to another state than recorded, as it may after a change to the "
+                        "code: ",
                         engine::replay_diff::PartsDiffer(schedule.parts[*other],
                                                          replayed.steps[*other].parts))));
   }
