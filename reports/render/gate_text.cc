@@ -388,7 +388,7 @@ std::string UncomparedText(const GateReport& report) {
   const size_t scenarios = absl::c_count_if(
       report.scenarios(), [](const ScenarioReport& one) { return one.compares_only_new_writes(); });
   if (scenarios > 0) parts.push_back(Plural(scenarios, "scenario") + " unless the write is new");
-  return parts.empty() ? "" : "lost writes in " + absl::StrJoin(parts, ", and in ");
+  return parts.empty() ? "" : "checking for lost writes in " + absl::StrJoin(parts, ", and in ");
 }
 
 // Lists what this search has left out, beyond kLimitsOfEverySearch.

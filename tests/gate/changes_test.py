@@ -105,7 +105,7 @@ def test_a_loss_that_the_reference_run_announces_is_no_violation(gate):
 def test_a_pass_names_the_checks_that_it_left_out(gate):
     printed = " ".join(gate.report(0, "gate --quick schema-always").split())
     assert "the regressions, the durable-write table, the generated pages, coverage" in printed
-    assert re.search(r"lost writes in \d+ runs", printed), printed
+    assert re.search(r"checking for lost writes in \d+ runs", printed), printed
 
 
 @pytest.mark.parametrize("name", ["job-replaced-before-its-outcome", "retry-pod-is-rejected"])
