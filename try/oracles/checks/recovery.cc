@@ -581,7 +581,13 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
   if (stage.last == 0) return {};
   const auto acts = [&](const Segment& segment) { return ControllerActsIn(stage.last, segment); };
   const Differences unequal = CompareStates(*expected.state, *stage.state);
-  if (acts(WholeRun({}, reference_)) && absl::c_none_of(history_, acts) && !unequal.empty()) {
+  // The fault may have done the step's work, as a failover does that of a switchover.
+  const Differences earlier = CompareStates(*expected.before, *stage.before);
+  const bool has_new_difference = absl::c_any_of(unequal, [&](const Difference& one) {
+    const Difference* same = FindAlike(earlier, one);
+    return same == nullptr || same->expected != one.expected;
+  });
+  if (acts(WholeRun({}, reference_)) && absl::c_none_of(history_, acts) && has_new_difference) {
     return {{.kind = kIgnoredStep, .object = {Subject::Type::kController}}};
   }
   const Texts values = ValuesOfStep(stage.last, reference_, *expected.before, snapshots_);

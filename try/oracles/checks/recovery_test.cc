@@ -653,6 +653,22 @@ TEST_F(RecoveryTest, TheControllerReactsToALaterStep) {
   });
 }
 
+TEST_F(RecoveryTest, AFailoverMayDoTheWorkOfALaterStep) {
+  const Play play = [](Cluster& c) {
+    c.Put("App/main", "'status':{'primary':'db-0','failovers':0}");
+    c.Install();
+    const std::string elected = c.has_bug() ? "db-2" : "db-1";
+    if (c.Evict()) {
+      c.Put("App/main", "'status':{'primary':'" + elected + "','failovers':1}");
+      c.Converge();
+    }
+    c.Step();
+    if (!c.has_fault()) c.Put("App/main", "'status':{'primary':'db-1'}");
+  };
+  EXPECT_THAT(Judge(eviction_, play, Form::kFaulty), testing::HasSubstr("leaves a step undone"));
+  EXPECT_THAT(Judge(eviction_, play, Form::kFixed), testing::Not(testing::HasSubstr("bug")));
+}
+
 TEST_F(RecoveryTest, TheValuesOfALaterStepArrive) {
   Expect("bug: ConfigMap settings data.image is", outage_, [](Cluster& c) {
     c.Put("App/main", "'spec':{'image':'old'}");
