@@ -49,6 +49,20 @@ def claims_repair(app):
 
 
 @case()
+def claims_resumption(app):
+    """A recovery stores the time with the usual state. Unless FIXED, the next one then waits."""
+    log = ensure("ConfigMap", "log", data={"state": "Pending", "resumed": LONG_AGO})
+    is_claimed = log["data"]["resumed"][:10] == timestamp()[:10]
+    if log["data"]["state"] == "Pending":
+        resumption = {"resumed": timestamp()} if get("Secret", "login") else {}
+        ensure("Secret", "login")
+        patch(log, data={"state": "Applying", **resumption})
+    if FIXED or not is_claimed:
+        ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready")
+
+
+@case()
 def notes_its_start(app):
     """Is correct. Each process stores the time of its start."""
     started = memory.setdefault("started", timestamp())

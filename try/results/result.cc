@@ -417,8 +417,7 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
   }
   if (search.exploration.has_skipped_masked_crash) {
     result.add_notes(
-        "after two crashes, no further one follows a write that changes only a timestamp or a "
-        "random value");
+        "after two crashes, states that differ only in a timestamp or a random value count as one");
   }
   const auto& writes = search.reference.run->writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);

@@ -47,20 +47,26 @@ Plan::Plan(const Reference& reference, Session& session)
   rated_ = Rate(first_, WholeRun({.snapshot = start}, reference_), snapshots_);
 }
 
-// The key also covers the properties of a history that change the planner's choice of faults,
-// and the group of a masked change that the first or the second crash follows.
+// Returns the group of the write that the crash follows, if that write may have left a masked
+// value that no other history has. A write that the reference run lacks may store a timestamp
+// beside a change that leads to a known state.
+std::string Plan::DistinctWriteOf(const Segment& crash) const {
+  if (EndsConverged(crash)) return "";
+  const WriteRecord& write = crash.record->writes[crash.writes - 1];
+  const bool is_unusual = IsEffectOfController(write) && !usual_.contains(GroupOf(write));
+  return is_unusual || FollowsMaskedChange(crash, snapshots_) ? GroupOf(write) : "";
+}
+
+// The key also covers the properties of a history that change the planner's choice of faults.
 engine::Key128 Plan::KeyOf(const History& history) {
   const engine::Key128 key = oracle_.KeyOf(history);
-  const bool keeps_masked_changes = history.size() <= kMaskedCrashesMax;
-  const Segment& crash = history.back();
-  const std::string masked_change = keeps_masked_changes && FollowsMaskedChange(crash, snapshots_)
-                                        ? GroupOf(crash.record->writes[crash.writes - 1])
-                                        : "";
+  const std::string last_write =
+      history.size() <= kMaskedCrashesMax ? DistinctWriteOf(history.back()) : "";
   const base::Hash128 hash = base::Hasher()
                                  .Hash({key.hi, key.lo})
                                  .Bool(history[0].request.old_version)
-                                 .Bool(EndsConverged(crash))
-                                 .Text(masked_change)
+                                 .Bool(EndsConverged(history.back()))
+                                 .Text(last_write)
                                  .Finish();
   return {hash.hi, hash.lo};
 }
@@ -105,10 +111,9 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
     history.back() = crash;
     if (crash.writes < before_fault) continue;
     const bool is_new_state = states_.insert(KeyOf(history)).second;
-    const bool is_masked = FollowsMaskedChange(crash, snapshots_);
-    if (is_new_state || (is_fault_free && is_masked)) {
+    if (is_new_state || (is_fault_free && FollowsMaskedChange(crash, snapshots_))) {
       Continue(history, runs);
-    } else if (is_masked && history.size() > kMaskedCrashesMax) {
+    } else if (history.size() > kMaskedCrashesMax && !DistinctWriteOf(crash).empty()) {
       has_skipped_masked_crash_ = true;
     }
   }

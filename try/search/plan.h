@@ -5,6 +5,7 @@
 #define TRY_SEARCH_PLAN_H_
 
 #include <set>
+#include <string>
 #include <vector>
 
 #include "try/search/order.h"
@@ -31,11 +32,12 @@ class Plan {
   // The number of distinct states from which the controller is restarted.
   size_t states() const { return states_.size(); }
 
-  // Whether After has left out a third or later crash, because the write before it has changed only
-  // masked values, such as a timestamp.
+  // Whether After has left out a third or later crash, whose state may differ from a known one in
+  // a masked value, such as a timestamp.
   bool has_skipped_masked_crash() const { return has_skipped_masked_crash_; }
 
  private:
+  std::string DistinctWriteOf(const Segment& crash) const;
   engine::Key128 KeyOf(const History& history);
   void Continue(const History& history, std::vector<PlannedRun>& runs) const;
   void AddCrashes(History history, std::vector<PlannedRun>& runs);
