@@ -1,5 +1,6 @@
 """Controllers whose bug needs a certain failure of a Pod at a certain moment."""
 
+import os
 import time
 
 import kube
@@ -108,7 +109,7 @@ def forgets_in_a_group(app):
 @case("Pod")
 def awaits_pending_pod(app):
     """Replaces an outdated Pod only once it has started, so a bad image blocks the rollback."""
-    image = app["spec"]["image"]
+    image = os.environ.get("IMAGE", "{}").format(app["spec"]["image"])
     pods = [keep_pod(name, owned_by(app), spec=pod_spec(image)) for name in NAMES]
     outdated = [pod for pod in pods if pod["spec"]["containers"][0]["image"] != image]
     for pod in outdated:
@@ -117,6 +118,28 @@ def awaits_pending_pod(app):
             delete(pod)
             break
     report(app, [pod for pod in pods if pod not in outdated])
+
+
+@case("Pod")
+def restarts_before_upgrade(app):
+    """Is correct. Before an upgrade, it restarts its Pod once with the old image, to drain it."""
+    app = {"status": {}, **get("App", name_of(app))}
+    wanted = app["spec"]["image"]
+    running = app["status"].get("running", wanted)
+    drains = running != wanted and app["status"].get("drainedFor") != wanted
+    image, mode = (running, "drain") if drains else (wanted, "serve")
+    metadata = {**owned_by(app), "annotations": {"mode": mode}}
+    pod = keep_pod("db-0", metadata, spec=pod_spec(image))
+    has_image = pod["spec"]["containers"][0]["image"] == image
+    if not has_image or pod["metadata"]["annotations"]["mode"] != mode:
+        delete(pod)
+        set_status(app, phase="Updating")
+    elif not is_ready(pod):
+        set_status(app, phase="Updating")
+    elif drains:
+        set_status(app, phase="Updating", drainedFor=wanted)
+    else:
+        set_status(app, phase="Ready", running=wanted, drainedFor=None)
 
 
 @case("Pod")

@@ -381,6 +381,13 @@ CASES = (
          has_probes=True),
     *bug("awaits-pending-pod", "after a rollback", "db-0 never starts", CHANGE,
          only("broken-rollout")),
+    *(Case(f"awaits-{name}", campaign("awaits-pending-pod", CHANGE, only("broken-rollout"),
+                                      {"env": [f"IMAGE={pattern}"]}),
+           "after a rollback", "db-0 never starts")
+      for name, pattern in (("mirrored-image", "mirror:5000/{}"), ("image-variant", "{}-alpine"))),
+    Case("restarts-before-upgrade",
+         campaign("restarts-before-upgrade", CHANGE, only("broken-rollout")),
+         output=r"(?s)broken-rollout \(2\)(?!.*not injected)"),
     *bug("unready-is-final", "after Pods were unready", "is unready after the first convergence",
          only("unready-pod")),
     *bug("restarts-starting-pod", "Pod shop/db-. is deleted needlessly", "is evicted",

@@ -152,8 +152,11 @@ Faults AtNewImages(const FaultAction& action, const PlanInput& input) {
     if (!steps.contains(point.step() + 1)) continue;
     for (const Lifetime lifetime : {Lifetime::kOneOff, Lifetime::kLongRunning}) {
       if (lifetime == Lifetime::kLongRunning && !EditStopsPod(point, input.reference)) continue;
-      const std::string pod = PodWithNewImage(lifetime, point, input);
-      if (!pod.empty()) faults.emplace_back(RolloutAfter(point, action, input)).set_pod(pod);
+      const std::optional<NewImage> first = FirstNewImage(lifetime, point, input);
+      if (!first) continue;
+      Fault& fault = faults.emplace_back(RolloutAfter(point, action, input));
+      fault.set_pod(first->pod);
+      fault.set_image(first->image);
     }
   }
   return faults;

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "try/faults/action.h"
@@ -76,6 +77,23 @@ Texts ImagesBefore(int32_t step, const PlanInput& input) {
     }
   }
   return images;
+}
+
+// Returns an image's name without its tag and its digest. A registry's port is no tag.
+std::string RepositoryOf(const std::string& image) {
+  const size_t last_part = image.substr(0, image.find('@')).rfind('/') + 1;  // 0 without a slash.
+  return image.substr(0, image.find_first_of(":@", last_part));
+}
+
+// Returns whether a step's `value` selects `image`. The value "db:2" selects "mirror/db:2". The
+// value "2" selects "db:2", and also "db:v2-alpine" if one of the `earlier` images is "db:v1".
+bool SelectsImage(const std::string& value, const std::string& image, const Texts& earlier) {
+  const auto ends_after = [&](const char* separator) { return image.ends_with(separator + value); };
+  if (image == value || ends_after(":") || ends_after("/") || ends_after("@")) return true;
+  const std::string repository = RepositoryOf(image);
+  const bool is_new_version =
+      absl::c_any_of(earlier, [&](const auto& one) { return RepositoryOf(one) == repository; });
+  return is_new_version && absl::StrContains(image, value);
 }
 
 }  // namespace
@@ -181,28 +199,28 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
   return faults;
 }
 
-std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before,
-                            const PlanInput& input) {
+std::optional<NewImage> FirstNewImage(Lifetime lifetime, const protocol::Converged& before,
+                                      const PlanInput& input) {
   const int32_t step = before.step() + 1;
   const Texts values =
       ValuesOfStep(step, input.reference, input.snapshots.Get(before.snapshot()), input.snapshots);
   const Texts earlier = ImagesBefore(step, input);
   const auto is_new_image = [&](const auto& field) {
     const std::string& image = field.second.text;
-    const auto names_it = [&](const std::string& value) {
-      return image == value || image.ends_with(":" + value);
-    };
-    return IsImage(field.first) && !earlier.contains(image) && absl::c_any_of(values, names_it);
+    const auto selects_it = [&](const auto& value) { return SelectsImage(value, image, earlier); };
+    return IsImage(field.first) && !earlier.contains(image) && absl::c_any_of(values, selects_it);
   };
   for (size_t i = 0; i < input.targets.size(); ++i) {
     const Object* pod = input.targets[i].step() == step ? PodCreatedBy(i, input) : nullptr;
     if (pod == nullptr) continue;
     const bool is_long_running = pod->Text("spec.restartPolicy") == "Always";
     if (is_long_running != (lifetime == Lifetime::kLongRunning)) continue;
-    if (absl::c_any_of(pod->fields, is_new_image))
-      return PodPatternOf(input.snapshots.SubjectOf(input.reference.writes[i]));
+    const auto field = absl::c_find_if(pod->fields, is_new_image);
+    if (field == pod->fields.end()) continue;
+    return NewImage{.pod = PodPatternOf(input.snapshots.SubjectOf(input.reference.writes[i])),
+                    .image = field->second.text};
   }
-  return "";
+  return std::nullopt;
 }
 
 bool EditStopsPod(const protocol::Converged& before, const RunRecord& reference) {

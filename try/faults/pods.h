@@ -4,7 +4,9 @@
 #define TRY_FAULTS_PODS_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
+#include <string>
 
 #include "try/faults/planning.h"
 
@@ -46,12 +48,16 @@ std::string OmittedVictims(const PlanInput& input);
 enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs, kRunningForAWhile };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
+struct NewImage {
+  std::string pod, image;  // As in Fault.
+};
+
 // Returns the first Pod of a step with this lifetime whose image has a value that the step has
 // changed. An image of an earlier Pod does not count, because a rollback may need it. `before` is
-// the point before the step. The result is a Fault.pod, or "".
+// the point before the step.
 enum class Lifetime : uint8_t { kOneOff, kLongRunning };
-std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before,
-                            const PlanInput& input);
+std::optional<NewImage> FirstNewImage(Lifetime lifetime, const protocol::Converged& before,
+                                      const PlanInput& input);
 
 // Returns whether the step after `before` edits an object, and a running Pod is then deleted.
 bool EditStopsPod(const protocol::Converged& before, const RunRecord& reference);

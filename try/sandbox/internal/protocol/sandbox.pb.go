@@ -1759,6 +1759,7 @@ type Fault struct {
 	Pod          string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex     uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
 	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
+	Image        string `protobuf:"bytes,18,opt,name=image,proto3" json:"image,omitempty"`                        // The image of one of that Pod's containers, which never starts.
 	// A fault of the cluster that the same run injects earlier. Its trigger has no write, and it has
 	// no background of its own.
 	Background    *Fault `protobuf:"bytes,16,opt,name=background,proto3" json:"background,omitempty"`
@@ -1904,6 +1905,13 @@ func (x *Fault) GetPodIndex() uint32 {
 func (x *Fault) GetContainer() string {
 	if x != nil {
 		return x.Container
+	}
+	return ""
+}
+
+func (x *Fault) GetImage() string {
+	if x != nil {
+		return x.Image
 	}
 	return ""
 }
@@ -6095,7 +6103,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"occurrence\x18\t \x01(\rR\n" +
 	"occurrence\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\tR\achanges\"\xaa\x04\n" +
+	" \x01(\tR\achanges\"\xc0\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -6115,7 +6123,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\routlasts_pods\x18\x11 \x01(\bR\foutlastsPods\x12\x10\n" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
-	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x124\n" +
+	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x12\x14\n" +
+	"\x05image\x18\x12 \x01(\tR\x05image\x124\n" +
 	"\n" +
 	"background\x18\x10 \x01(\v2\x14.try_.protocol.FaultR\n" +
 	"background\"\x8e\x02\n" +

@@ -16,13 +16,12 @@ import (
 // Fault.seconds, it undoes those requests, whatever the controller is doing.
 // The step does not count as applied, and the run ends before it.
 //
-// With Fault.pod, that Pod stays Pending instead, and so does each later Pod with the same images.
+// With Fault.pod, the first such Pod with Fault.image stays Pending instead, and so does each later Pod with that image.
 type brokenRollout struct {
 	clusterFault
 	began        time.Time
 	isBroken     map[string]bool     // by revision
 	rollback     []*workload.Request // in the order of the step's requests
-	images       []string            // of Fault.pod
 	isRolledBack bool
 }
 
@@ -68,10 +67,8 @@ func (a *brokenRollout) fails(pod *unstructured.Unstructured) bool {
 }
 
 func (a *brokenRollout) waits(pod *unstructured.Unstructured) bool {
-	if a.images == nil && a.matches(pod) {
-		a.images = kubelet.ImagesOf(pod)
-	}
-	isBroken := slices.Equal(a.images, kubelet.ImagesOf(pod))
+	hasBegun := len(a.impact.PodUids) > 0 || a.matches(pod)
+	isBroken := hasBegun && slices.Contains(kubelet.ImagesOf(pod), a.fault.Image)
 	if isBroken {
 		a.hit(pod)
 	}
