@@ -9,6 +9,7 @@
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
 #include "sim/kube/node.h"
+#include "sim/ptah/orphan.h"
 #include "sim/ptah/rival.h"
 #include "sim/ptah/runner_process.h"
 #include "sim/state/actor.h"
@@ -78,6 +79,7 @@ std::vector<WorldStep> Actors::Offer(const World& world, bool slow_people) const
   std::vector<WorldStep> steps;
   OfferJobSteps(context, world, steps);
   OfferPodSteps(context, world, steps);
+  OfferOrphanSteps(world, steps);
   OfferNodeSteps(context, world, steps);
   OfferGarbage(context, world, steps);
   OfferUserSteps(context, mutations_, world, steps);
@@ -100,6 +102,8 @@ bool Actors::AwaitsAcknowledgment(const World& world, const api::Key& resource) 
 
 void Actors::Take(World& world, const WorldStep& step) const {
   const KubeContext context{{server_, rules_}, RunnerProcess()};
+  if (step.Is(RunStep::kCommitOrphan) || step.Is(RunStep::kRollBackOrphan))
+    return TakeOrphanStep(world, step);
   switch (step.kind()) {
     case StepKind::kStartPod:
       return step.target.kind == api::Kind::kJob ? TakeJobStep(context, world, step)

@@ -15,7 +15,7 @@ import pytest
 
 from support import TREE, browser, fake_host, go, programs, selection, shared_sandboxes
 
-pytest_plugins = ["support.selection"]
+pytest_plugins = ["support.runner", "support.selection"]
 
 
 def program_fixture(name, target):

@@ -69,6 +69,8 @@ inline constexpr char kArtifactNotFound[] = "ArtifactNotFound";
 inline constexpr char kInvalidArtifact[] = "InvalidArtifact";
 // The database has rejected a statement.
 inline constexpr char kStatementFailed[] = "StatementFailed";
+// Another session has kept the database lock for too long (hold-the-database-lock).
+inline constexpr char kDatabaseLocked[] = "DatabaseLocked";
 }  // namespace error_code
 
 // Whether a reading with this error code would fail again for the same digest, so that only a new

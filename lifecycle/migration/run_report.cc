@@ -35,9 +35,10 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
                        !(facts.coordination_equal && facts.target_equal);
   std::vector<absl::string_view> parts;
   if (another) parts.push_back(kReachedAnother);
-  if (!payload.error().message().empty()) parts.push_back(payload.error().message());
+  // A termination summary has only the error's code.
+  const api::FrameError& error = payload.error();
+  if (payload.has_error()) parts.push_back(error.message().empty() ? error.code() : error.message());
   if (!note.empty()) parts.push_back(note);
-  // A termination summary has no error message, so supply one.
   if (parts.empty() && !facts.report_present) parts.push_back("the run did not start");
   if (parts.empty() && facts.reported == rules::RunOutcome::kFailed)
     parts.push_back("the run failed");

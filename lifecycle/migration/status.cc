@@ -114,8 +114,8 @@ void ShowUnresolved(absl::string_view what, const Moment& moment,
                     api::PtahMigrationStatus& status) {
   ShowBlocked(api::reason::kApplyOutcomeUnknown,
               absl::StrCat(what,
-                           "; once the executor has stopped, inspect the database, and complete or "
-                           "undo the run's changes. The "
+                           "; once the executor has stopped, take the database lock, check the "
+                           "data, and complete or undo the run's changes. The "
                            "next history reading settles the run if every file is recorded; "
                            "otherwise create a PtahMigrationRunAcknowledgment for ",
                            status.unresolved_run().operation_id()),

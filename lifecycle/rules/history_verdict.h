@@ -21,7 +21,7 @@ struct HistoryFacts {
   bool out_of_order = false;  // A pending file is below the current version.
   bool unresolved_run = false;
   bool settled = false;  // Result of SettledByReading. Used only if unresolved_run.
-  bool ahead = false;    // The database's version is above the artifact's last.
+  bool ahead = false;    // The artifact lacks an applied file, at any position.
   bool pending = false;
 };
 

@@ -179,7 +179,6 @@ api::FramePayload MigrationFixture::HistoryFrame(const std::vector<int64_t>& pen
   api::MigrationHistoryReport* history = payload.mutable_migration_history();
   history->set_contract_version(1);
   history->set_current_version(pending.empty() ? 4 : pending.front() - 1);
-  history->set_artifact_version(4);
   history->set_fingerprint(TestDigest(static_cast<char>('0' + pending.size())));
   *history->mutable_pending() = PendingOf(pending);
   return payload;

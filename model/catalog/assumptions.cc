@@ -27,22 +27,25 @@ constexpr AssumptionInfo kAssumptions[] = {
      .mitigation = "Power off an unreachable node before removing its Pods, and let the database "
                    "close idle sessions.",
      .protects = "sql-runs-once one-executor-per-realm operator-stops-no-executor"},
-    {.assumption = sim::Assumption::kStatementEndsWithClient,
-     .name = "statement-ends-with-client",
-     .statement = "The database ends a killed executor's statement before the Pod is reported as "
-                  "terminated, and by the kill deadline.",
+    {.assumption = sim::Assumption::kSessionsHoldTheDatabaseLock,
+     .name = "sessions-hold-the-database-lock",
+     .statement = "Every executor, and every person who repairs a run, takes the database lock "
+                  "before looking at the database. The session that sends the SQL holds that lock.",
      .faults = "world { orphaned_statements: true }",
-     .scenarios = "schema-statement-orphaned migration-statement-orphaned",
-     .checked =
-         "An executor is killed during each statement. The statement commits later, or is "
-         "cancelled at the deadline (schema-statement-orphaned, migration-statement-orphaned).",
-     .without = "A schema starts its proof, and a migration releases the Lease, while the "
-                "statement can still commit.",
-     .why = "The operator's documentation releases the database once every Pod has stopped. A "
-            "longer wait would not be sufficient either, because a statement has no time limit.",
-     .mitigation = "PostgreSQL does not meet this by default. Set "
-                   "`client_connection_check_interval` and `statement_timeout`.",
-     .protects = "operator-stops-no-executor"},
+     .scenarios = "schema-orphan-replanned migration-orphan-undone schema-orphan-neighbour",
+     .checked = "An executor is killed during each statement, wherever a Pod can be killed. The "
+                "statement commits or rolls back at any later time, and its session keeps the lock "
+                "until then (schema-orphan-replanned, migration-orphan-undone, "
+                "schema-orphan-neighbour).",
+     .without = "A reading or a person finds that the statement has not been applied, and it is "
+                "sent again. The first one then commits too.",
+     .why = "Kubernetes reports that the Pod has stopped, but only the database knows whether a "
+            "statement is still running. No wait would be long enough.",
+     .mitigation = "The runner in `operator/` meets this assumption. Ptah 58c9f30d does not, "
+                   "because it holds its lock on a second connection. Three things break the lock "
+                   "of any executor: a pooler in transaction mode, a reading on a replica, and a "
+                   "file that releases advisory locks, for example with `DISCARD ALL`.",
+     .protects = "sql-runs-once one-executor-per-realm"},
     {.assumption = sim::Assumption::kLostCommitIsReported,
      .name = "lost-commit-is-reported",
      .statement =
@@ -56,6 +59,18 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "partly applied.",
      .why = "The executor's report is the only source of a run's outcome.",
      .protects = "status-is-true"},
+    {.assumption = sim::Assumption::kRepairsCheckTheData,
+     .name = "repairs-check-the-data",
+     .statement = "A person who removes a dirty row from the history first checks in the data "
+                  "that none of its file is applied.",
+     .faults = "world { lost_commits: true }",
+     .scenarios = "migration-commit-lost-retried",
+     .checked = "The response to a COMMIT is lost, and the committed file is marked as failed. A "
+                "person undoes the file before it runs again (migration-commit-lost-retried).",
+     .without = "The person only removes the row, and the committed file runs again.",
+     .why = "After a lost response to COMMIT, Ptah 58c9f30d records that no statement of the file "
+            "was applied. The history then looks the same as after a rollback.",
+     .protects = "sql-runs-once"},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
      .name = "namespace-outlives-its-runs",
      .statement = "A namespace is not deleted while an operation in it is unsettled.",

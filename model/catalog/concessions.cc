@@ -71,6 +71,12 @@ const KnownWindowInfo& InfoOf(KnownWindow window) {
        .scenarios = {"migration-unknown-then-deleted"},
        .harm = kKilled,
        .is_hole = true},
+      {.name = "statement-outlives-its-pod",
+       .text = "A stopped Pod counts as unable to write, but the database can still commit its "
+               "last statement, after a reading has missed it or beside the next Apply.",
+       .scenarios = {"schema-orphan-replanned", "migration-orphan-undone"},
+       .harm = "SQL is applied twice, or two Applies change the database at once.",
+       .is_hole = true},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -84,12 +90,13 @@ const Concessions& ConcessionsOf(absl::string_view design) {
   static const auto& by_design = *new std::map<absl::string_view, Concessions>([] {
     const Concessions newer = {
         .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,
-                    kLostStatusDeleted, kLeaseOfRetiredClaim},
+                    kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod},
         .keeps_run_across_rotation = false,
         .ends_proof_without_artifact = false,
         .refreshes_snapshot = false,
         .keeps_plan_of_invalid_approval = false,
-        .kills_at_deadline = true};
+        .kills_at_deadline = true,
+        .has_database_lock = false};
     Concessions execution = newer;
     execution.windows.push_back(kUncertainRelease);
     execution.has_proof_settlement = false;

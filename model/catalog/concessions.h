@@ -29,9 +29,10 @@ enum class KnownWindow : uint8_t {
   kLostStatusDeleted,
   kLeaseOfRetiredClaim,
   kUnresolvedRunDeleted,
+  kStatementOutlivesItsPod,
 };
 inline constexpr uint32_t kKnownWindowCount =
-    static_cast<uint32_t>(KnownWindow::kUnresolvedRunDeleted) + 1;
+    static_cast<uint32_t>(KnownWindow::kStatementOutlivesItsPod) + 1;
 
 struct KnownWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.
@@ -58,6 +59,7 @@ struct Concessions {
   bool keeps_plan_of_invalid_approval = true;  // Otherwise the plan goes with its approval.
   bool dispatches_in_refused_realm = true;     // Otherwise the census also precedes each Job.
   bool kills_at_deadline = false;              // The runner gives its child no grace period.
+  bool has_database_lock = true;               // The session that sends the SQL holds a lock.
 
   bool Has(KnownWindow window) const;
 };

@@ -886,8 +886,9 @@ constexpr Named kHistoryRules[] = {
      .part_of = "classify-the-history",
      .definition =
          "Block the migration if the history shows a file that was started but not finished.",
-     .notes = "The operator cannot determine which statements took effect, so a user must repair "
-              "the database."},
+     .notes = "The executor commits a dirty row before each file, so a rejected statement or a "
+              "kill leaves that row even if the file was rolled back. The row does not show which "
+              "statements took effect, so a user must check the data and repair the history."},
     {.name = "block-a-modified-file",
      .schema = false,
      .part_of = "classify-the-history",
@@ -910,8 +911,9 @@ constexpr Named kHistoryRules[] = {
      .schema = false,
      .part_of = "classify-the-history",
      .definition =
-         "Block the migration if the database's version is higher than the artifact's last "
-         "version. Nothing is pending, but the artifact does not describe the database."},
+         "Block the migration if the artifact lacks a file that the history lists as applied.",
+     .notes = "The file may be the last one or any other. If it was renumbered, it is also pending "
+              "under its new version, and would run again."},
     {.name = "record-the-history",
      .schema = false,
      .definition = "Store the history and the resulting phase, and retire the claim, in one status "
@@ -1363,6 +1365,12 @@ constexpr Named kExecutorRules[] = {
      .notes = "Scheduling or an image pull can delay a Pod until its claim is retired and the "
               "realm has another holder. The deadline also neutralizes a create request that the "
               "API server stores late. retire-a-late-apply makes both cases rare."},
+    {.name = "hold-the-database-lock",
+     .definition = "Take the database lock before looking at the database, and hold it in the "
+                   "session that sends the SQL. A run that cannot get it starts nothing.",
+     .notes = "A statement can outlive its killed Pod and commit later. Its session keeps the lock "
+              "until then, so no reading misses it and no Apply runs beside it. Both families use "
+              "one lock. A run waits for `policy.lockTimeout`, and then reports `DatabaseLocked`."},
     {.name = "expect-the-approved-sequence",
      .definition =
          "Run exactly what was approved, or nothing. If a migration's history changed "

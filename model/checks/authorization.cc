@@ -365,9 +365,9 @@ void PublishedPlanIsCurrent(const CheckContext& context, Findings& findings) {
 }  // namespace
 
 std::string HistoryRefused(const sim::World& world, const sim::Reading& reading) {
-  if (reading.dirty) return "a file is partially applied";
+  if (reading.dirty) return "a file has a dirty row";
   if (reading.rewritten) return "an applied file has changed";
-  if (reading.ahead) return "the artifact lacks the last applied file";
+  if (reading.ahead) return "the artifact lacks an applied file";
   for (const auto& database : world.truth.databases) {
     if (database->identity_digest != reading.database) continue;
     bool left_out = false;

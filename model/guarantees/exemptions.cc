@@ -293,6 +293,26 @@ constexpr Cause kLetGoEarly = {
         [](const Case& at) { return IsRetiredMigration(at) && !at.facts.was.has_finalizer; },
     .is_consequence = true};
 
+bool DatabaseWasUsedBesideAnOrphan(const Case& at) {
+  return absl::c_any_of(at.step.after.truth.databases, [](const sim::Database& database) {
+    return database.was_used_beside_an_orphan;
+  });
+}
+
+constexpr Cause kUsedBesideOrphan = {
+    "A client has used the database while the statement of a killed executor was running.",
+    DatabaseWasUsedBesideAnOrphan};
+constexpr Cause kBesideOrphan = {
+    "The other executor was killed, and only its statement is still running.", [](const Case& at) {
+      return absl::c_all_of(at.facts.other_executors, [&](const Executor& other) {
+        return other.target.realm.empty() || IsApartOrEvicted(at, other);
+      });
+    }};
+constexpr Cause kReadBesideOrphan = {
+    .text = "Its reading did not wait for the statement of the killed executor.",
+    .explains = DatabaseWasUsedBesideAnOrphan,
+    .is_consequence = true};
+
 // --- The table ---
 
 using enum sim::Assumption;
@@ -357,6 +377,9 @@ constexpr Exemption kExemptions[] = {
     {kLeaseOfRetiredClaim, "nothing-is-left-in-silence", "lease", kRetiredDuringPause},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "finalizer", kRecordedAsUnknown},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "deletion", kLetGoEarly},
+    {kStatementOutlivesItsPod, "sql-runs-once", "runs once", kUsedBesideOrphan},
+    {kStatementOutlivesItsPod, "one-executor-per-realm", "runs alone", kBesideOrphan},
+    {kStatementOutlivesItsPod, "every-verdict-is-sound", "orphan", kReadBesideOrphan},
 };
 
 bool IsInForce(const Exemption& row, const Transition& step) {

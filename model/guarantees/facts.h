@@ -50,7 +50,7 @@ struct Moment {
 
 // Where an operation sends its SQL.
 struct Target {
-  absl::string_view realm = {};
+  absl::string_view realm = {};  // Empty for a statement that has outlived its executor.
   int32_t database = -1;  // -1 until it has connected.
 };
 
@@ -107,7 +107,8 @@ struct Operation {
   bool repeats_sql = false;  // The step applies a statement of it that the database already had.
   bool strays = false;       // The step sends its first SQL to another database than its plan's.
   Target target = {};
-  // Set only if `is.is_executing`. Includes a second Pod of its own on the same database.
+  // Set only if `is.is_executing`. Includes a second Pod of its own on the same database, and each
+  // statement of a killed executor that can still commit.
   std::vector<Executor> other_executors = {};
   Authorization authorization = {};  // Set only if the step marks it or admits its Job.
   bool is_credited = false;  // The step attributes a schema's state to it, in status.applied.

@@ -176,6 +176,10 @@ std::vector<Executor> ExecutorsBeside(const sim::World& world, const OperationTr
       others.push_back({operation.id, SqlTargetOf(operation)});
     databases.push_back(run.database);
   }
+  for (int32_t at = 0; at < std::ssize(world.truth.databases); ++at) {
+    const std::optional<sim::Orphan>& orphan = world.truth.databases[at]->orphan;
+    if (orphan.has_value()) others.push_back({orphan->operation_id, {.database = at}});
+  }
   return others;
 }
 

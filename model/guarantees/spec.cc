@@ -278,7 +278,7 @@ std::span<const Guarantee> Guarantees() {
       {.name = "one-executor-per-realm",
        .headline = "two executors never change one database at once",
        .sentence = "At any time, at most one Apply runs in a realm, and at most one executor "
-                   "changes a database.",
+                   "changes a database. A killed executor counts until its last statement ends.",
        .clauses = {{"runs alone", RunsAlone, "{id} and another run change one database at once"}}},
 
       {.name = "operator-stops-no-executor",

@@ -35,6 +35,8 @@ engine::Retaken<sim::World> RetakeEntry(OperatorSystem& system,
 
 void AdaptWorld(const Concessions& concessions, sim::World& initial) {
   initial.truth.kills_at_deadline = concessions.kills_at_deadline;
+  if (!concessions.has_database_lock)
+    initial.truth.assumptions.Drop(sim::Assumption::kSessionsHoldTheDatabaseLock);
   const sim::ActBudget listed = initial.person;
   for (const auto& [key, left] : listed) {
     if (IsPossible(key.act, concessions)) continue;

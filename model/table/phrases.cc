@@ -548,7 +548,7 @@ Disturbance DisturbanceOf(const sim::World& before, const sim::WorldStep& step) 
   if (step.kind() == sim::StepKind::kAdvanceClock || step.Is(sim::RunStep::kPause))
     return Disturbance::kDelay;
   const bool kills = step.Is(sim::KillPodStep::kHard) || step.Is(sim::KillPodStep::kGraceful) ||
-                     step.Is(sim::KillPodStep::kAfterFrame);
+                     step.Is(sim::KillPodStep::kAfterFrame) || step.Is(sim::KillPodStep::kOrphan);
   return kills ? Disturbance::kKilledPod : Disturbance::kOther;
 }
 

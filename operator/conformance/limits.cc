@@ -58,6 +58,8 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
     case Act::kEditReference:
     case Act::kInstallOlder:
     case Act::kInstallRewritten:
+    case Act::kRemoveFile:
+    case Act::kRenumberFile:
     case Act::kPushRelease:
     case Act::kPushTag:
     case Act::kPushTagAndPrune:

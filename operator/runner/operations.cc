@@ -16,6 +16,7 @@ absl::StatusOr<Database> OpenDatabase(const Settings& settings, api::FramePayloa
   ASSIGN_OR_RETURN(Database database, Database::Connect(settings));
   ASSIGN_OR_RETURN(*frame.mutable_target_identity_digest(), database.Identity());
   frame.set_observed_dialect(api::DialectOfEngine(settings.engine));
+  RETURN_IF_ERROR(database.Lock(settings));
   return database;
 }
 

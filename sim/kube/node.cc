@@ -18,7 +18,7 @@ bool MayReconnect(const World& world, const PodRun& run) {
   const Entry* entry = PodOf(world, run);
   if (entry == nullptr || run.state == RunState::kEnded) return false;
   const api::Pod& pod = entry->object->As<api::Pod>();
-  return run.condition != RunCondition::kPaused && pod.metadata().deletion_timestamp_ms() == 0 &&
+  return !run.is_paused && pod.metadata().deletion_timestamp_ms() == 0 &&
          !HasEnded(pod);
 }
 
@@ -29,7 +29,7 @@ class NodeOffers {
 
   void Offer(const PodRun& run) {
     key_ = {api::Kind::kPod, run.namespace_, run.pod_name};
-    if (run.condition == RunCondition::kPaused) Add(NodeStep::kResume, 0, "resume the node of");
+    if (run.is_paused) Add(NodeStep::kResume, 0, "resume the node of");
     const Entry* entry = PodOf(world_, run);
     if (entry == nullptr) return;  // The Pod is already deleted.
     if (run.lost_at_ms != 0) {
@@ -37,7 +37,7 @@ class NodeOffers {
       return OfferAfterwards(run, entry->object->As<api::Pod>());
     }
     if (run.state == RunState::kEnded || run.mislaid) return;
-    if (context_.rules.paused_nodes && run.condition == RunCondition::kNormal &&
+    if (context_.rules.paused_nodes && !run.is_paused &&
         context_.process.StatementsLeft(world_, run) > 0) {
       Add(NodeStep::kPause, 1, "pause the node of");
     }
@@ -93,12 +93,12 @@ void Reconnect(World& world, const std::string& uid) {
 void PauseNode(const KubeContext& context, World& world, const std::string& uid) {
   context.process.Advance(world, uid, 0);
   Lose(context, world, uid, /*executor_dies=*/false);
-  EditRun(world, uid)->condition = RunCondition::kPaused;
+  EditRun(world, uid)->is_paused = true;
 }
 
 // An overdue process races with its own timer: it can send SQL until the clock next advances.
 void ResumeNode(World& world, const std::string& uid) {
-  EditRun(world, uid)->condition = RunCondition::kNormal;
+  EditRun(world, uid)->is_paused = false;
   if (MayReconnect(world, *RunOf(world, uid))) Reconnect(world, uid);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lifecycle/api/names.h"
+#include "sim/ptah/orphan.h"
 #include "sim/ptah/refusal.h"
 #include "sim/state/actor.h"
 
@@ -46,11 +47,13 @@ class Listing {
  private:
   void AddOf(const PodRun& run) {
     const RunView view = ViewOf(before_, run);
+    const bool schema = view.instructions.operation != api::runner_operation::kMigrationApply &&
+                        view.instructions.operation != api::runner_operation::kMigrationHistory;
+    family_ = schema ? Family::kSchema : Family::kMigration;
+    if (WaitsForLock(view)) return Add("hold-the-database-lock");
     if (!view.instructions.mutating) return;
     const PodRun* after = RunOf(after_, run.pod_uid);
     const bool ended = IsOver(after);
-    const bool schema = view.instructions.operation == api::runner_operation::kApply;
-    family_ = schema ? Family::kSchema : Family::kMigration;
     const bool was_waiting = run.state == RunState::kWaiting;
     if (was_waiting && Decides(step_) && (ended || after->state == RunState::kRunning)) {
       const Refusal refusal = RefusalOf(view);

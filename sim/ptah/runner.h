@@ -3,8 +3,9 @@
 //
 // The runner sees its Pod spec and its database, and has no API access. It advances one SQL
 // statement at a time. A schema Apply has one statement per planned change. A migration Apply has
-// the statements of each file plus one that records the file and, if it is transactional, commits
-// it. Other steps can happen between any two statements.
+// these for each file: one that commits a dirty row to the history, the file's own, and one that
+// records the file as applied and, if it is transactional, commits it. Other steps can happen
+// between any two statements.
 //
 // See: configure-executor-limits, start-nothing-late, end-the-run-in-time,
 // expect-the-approved-sequence, name-the-opened-database, leave-time-for-the-frame.
@@ -97,6 +98,16 @@ std::vector<FileEffect> IntendedEffect(const World& world, const lifecycle::api:
 // Starts the child if necessary and executes `statements` statements, at most StatementsLeft().
 // Commits update the database and the operation's ground truth.
 void RunStatements(World& world, const std::string& pod_uid, int32_t statements);
+
+// Returns the statement that a running child would send next. Requires that one is left.
+Statement NextStatement(const RunView& view);
+
+// Returns true if the statement takes effect as soon as it has ended, without a later COMMIT.
+bool Commits(const Database& database, const Statement& statement);
+
+// Executes one statement of the operation in Truth::databases[`database`].
+void Execute(World& world, int32_t database, const std::string& operation_id,
+             const Statement& statement);
 
 // The runner's output. The frame is the result record that it prints to its log.
 struct RunReport {

@@ -13,8 +13,9 @@ namespace sim {
 // model/catalog/assumptions.cc has their names and statements.
 enum class Assumption : uint8_t {
   kExecutorStopsOnTime,
-  kStatementEndsWithClient,
+  kSessionsHoldTheDatabaseLock,
   kLostCommitIsReported,
+  kRepairsCheckTheData,
   kNamespaceOutlivesItsRuns,
   kDeletionIsNotForced,
   kStatusIsNotLost,

@@ -29,6 +29,7 @@ std::string DigestOfPush(absl::string_view tag, int64_t earlier_pushes) {
 
 Variant VariantNamed(absl::string_view name) {
   if (name == kTagWithoutLast) return Variant::kWithoutLast;
+  if (name == kTagWithoutMiddle) return Variant::kWithoutMiddle;
   return name == kTagFirstRewritten ? Variant::kFirstRewritten : Variant::kFirst;
 }
 

@@ -17,11 +17,12 @@
 
 namespace sim {
 
-// Variants of a migration artifact: the original, one without the last file, and one with a
-// modified first file. Users switch only after the affected file is applied, so all variants have
-// the same pending files.
-enum class Variant : uint8_t { kFirst, kWithoutLast, kFirstRewritten };
+// Variants of a migration artifact: the original, one without the last file, one without the file
+// in the middle, and one with a modified first file. Users switch only after the affected file is
+// applied, so all variants have the same pending files.
+enum class Variant : uint8_t { kFirst, kWithoutLast, kWithoutMiddle, kFirstRewritten };
 inline constexpr char kTagWithoutLast[] = "v0";
+inline constexpr char kTagWithoutMiddle[] = "v1-gap";
 inline constexpr char kTagFirst[] = "v1";
 inline constexpr char kTagFirstRewritten[] = "v1-rewritten";
 

@@ -61,7 +61,7 @@ struct Reading {
   std::vector<std::string> recorded;  // Migration: versions recorded applied.
   bool pending = false;               // Migration: a file of the artifact is not recorded applied.
   bool dirty = false;
-  bool ahead = false;      // The last applied file is not in the artifact.
+  bool ahead = false;      // An applied file is not in the artifact.
   bool rewritten = false;  // An applied file differs from the artifact's.
   friend auto operator<=>(const Reading&, const Reading&) = default;
 };
@@ -148,6 +148,27 @@ struct ApprovalTruth {
   friend bool operator==(const ApprovalTruth&, const ApprovalTruth&) = default;
 };
 
+// One request of an executor to its database.
+struct Statement {
+  // The index in Database::files, or -1 for a statement of a schema's plan.
+  int32_t file = -1;
+  // For a schema, its index in the declared schema. For a file of N statements, 0 writes the dirty
+  // row, 1 to N are the file's own, and N + 1 records the file as applied.
+  int32_t index = 0;
+  bool is_first = false;  // Of its run.
+  bool is_last = false;   // Of its plan or file.
+  friend bool operator==(const Statement&, const Statement&) = default;
+};
+
+// A statement that the database still executes although its client is dead (sim/ptah/orphan.h).
+struct Orphan {
+  std::string operation_id;
+  lifecycle::api::Key pod;
+  Statement statement;
+  bool is_stuck = false;  // It lasts until a user ends its session.
+  friend bool operator==(const Orphan&, const Orphan&) = default;
+};
+
 // The actual state of a realm's database.
 struct Database {
   std::string coordination_digest;
@@ -165,7 +186,8 @@ struct Database {
     bool transactional = true;
     int32_t committed = 0;
     bool recorded = false;
-    bool dirty = false;
+    bool dirty = false;    // Its row in the history says that it was started and not finished.
+    bool is_copy = false;  // It has the SQL of an applied file, under another version.
     friend bool operator==(const File&, const File&) = default;
   };
   std::vector<File> files;
@@ -181,6 +203,9 @@ struct Database {
   bool changed_without_lease = false;
   // How often an executor has run a statement that was already applied. No reading reveals that.
   int32_t repeats = 0;
+  std::optional<Orphan> orphan;
+  // A client has looked at it or changed it while it had an orphan, which the lock would prevent.
+  bool was_used_beside_an_orphan = false;
   friend bool operator==(const Database&, const Database&) = default;
 };
 

@@ -47,6 +47,7 @@ struct WorldRules {
   bool paused_nodes = false;         // The node of a mutating process may be paused and resumed.
   bool lost_commits = false;         // The response to a statement, such as COMMIT, may be lost.
   bool orphaned_statements = false;  // A statement may finish after its client was killed.
+  bool lock_timeouts = false;        // Such a statement may last until a user ends its session.
   bool cluster_restores = false;  // The cluster may be restored to a state older than the database.
   bool refused_pods = false;      // A kubelet may refuse a Pod, for example for lack of CPU.
   // Faults also strike the retries of a reading. Otherwise the number of retries is bounded.

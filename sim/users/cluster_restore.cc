@@ -49,7 +49,7 @@ void OfferClusterRestores(const KubeContext& context, const World& world,
                           std::vector<WorldStep>& steps) {
   if (!context.rules.cluster_restores) return;
   const Database& database = *world.truth.databases.front();
-  if (!database.last_changed_by.empty() || database.changed_by_hand) return;
+  if (!database.last_changed_by.empty() || database.changed_by_hand || database.orphan) return;
   for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration}) {
     ForEachOfKind(world, kind, [&](const Entry& resource) {
       const api::Key& key = resource.object->key;

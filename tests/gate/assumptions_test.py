@@ -10,8 +10,10 @@ from support import TREE
 # Without the assumption, each of its scenarios violates one of these properties.
 VIOLATES = {
     "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
-    "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
+    "sessions-hold-the-database-lock": {"every-verdict-is-sound", "one-executor-per-realm",
+                                        "sql-runs-once"},
     "lost-commit-is-reported": {"status-is-true"},
+    "repairs-check-the-data": {"sql-runs-once"},
     "namespace-outlives-its-runs": {"operator-stops-no-executor"},
     "deletion-is-not-forced": {"operator-stops-no-executor", "no-run-is-forgotten"},
     "status-is-not-lost": {"no-run-is-forgotten"},

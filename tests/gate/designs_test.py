@@ -15,7 +15,8 @@ EXECUTION = NEWER | {"uncertain-release-is-unrecorded"}
 OLDER = EXECUTION | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
 # Every page has these.
 HOLES = {"foreground-deletion-stops-the-executor", "lease-is-taken-for-a-retired-claim",
-         "lost-status-does-not-hold-deletion", "unresolved-run-does-not-hold-deletion"}
+         "lost-status-does-not-hold-deletion", "statement-outlives-its-pod",
+         "unresolved-run-does-not-hold-deletion"}
 
 
 def search(gate, design, *scenarios, faults=1, verdicts=("readable", "holes")):
@@ -66,6 +67,7 @@ def test_a_hole_fails_random_walks(gate):
 def test_the_holes_of_the_pages_stay_in_their_designs(gate):
     for name, window in [("foreground-deletion", "foreground-deletion-stops-the-executor"),
                          ("status-lost-then-deleted", "lost-status-does-not-hold-deletion"),
+                         ("statement-outlives-its-pod", "statement-outlives-its-pod"),
                          ("lease-for-a-retired-claim", "lease-is-taken-for-a-retired-claim")]:
         schedule = f"{TREE}/scenarios/regressions/{name}.schedule"
         assert f"known hole {window}" in gate.run(1, "replay", "--design", "newer", schedule)
@@ -125,8 +127,11 @@ def test_only_the_current_design_finishes_a_run_across_a_new_binding(gate):
         assert "finish-a-run-before-the-upgrade" not in rules
 
 
-def test_only_the_current_design_pauses_a_suspended_proof(gate):
-    assert "pause-a-suspended-proof" not in rules_of(gate, "newer", "schema-suspended")
+def test_only_the_current_design_waits_for_the_statement_of_a_killed_executor(gate):
+    for scenario in ["schema-orphan-replanned", "migration-orphan-undone",
+                     "schema-orphan-neighbour"]:
+        report = search(gate, "newer", scenario, verdicts=["holes"])
+        assert [one["name"] for one in report["holes"]] == ["statement-outlives-its-pod"]
 
 
 def test_only_the_current_design_takes_these_shortcuts(gate):

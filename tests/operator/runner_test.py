@@ -1,127 +1,15 @@
 """Tests the reference runner against a real PostgreSQL server."""
 
-import datetime
-import hashlib
-import json
 import os
 import signal
 import subprocess
 
 import pytest
 
-from support import TREE
 from support.programs import running, wait_until
+from support.runner import DATABASE, FIRST, SLOW, after, digest, sleepers, sql, tables
 
 pytestmark = [pytest.mark.installs("ptah"), pytest.mark.xdist_group("runner")]
-
-DATABASE = TREE / "operator/example/database"
-FIRST, SLOW = "CREATE TABLE a ()", "CREATE TABLE b (); SELECT pg_sleep(100)"
-
-
-@pytest.fixture(scope="module")
-def database(module_directory):
-    """Runs PostgreSQL, with its socket in $HOME."""
-    template = module_directory / "template"
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("HOME", str(module_directory))
-        subprocess.run([DATABASE, "init", template], check=True)
-        with running([DATABASE, "serve", template], stderr=subprocess.DEVNULL) as server:
-            wait_until(lambda: sql("SELECT 1", check=False))
-            yield
-            server.send_signal(signal.SIGQUIT)
-
-
-def sql(statement, check=True):
-    return subprocess.run([DATABASE, "sql", "-c", statement], capture_output=True, text=True,
-                          check=check).stdout.split()
-
-
-def tables():
-    return sql("SELECT tablename FROM pg_tables WHERE schemaname = 'public' "
-               "AND tablename <> 'ptah_history' ORDER BY 1")
-
-
-def sleepers():
-    return sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
-
-
-def after(seconds):
-    when = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
-    return when.strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def digest(text):
-    return "sha256:" + hashlib.sha256(text.encode()).hexdigest()
-
-
-class Runner:
-    """Starts the runner on the artifact app:v1, which is empty at first."""
-
-    def __init__(self, program, root):
-        self.program, self.root = program, root
-        self.artifact = self.root / "app/v1"
-        self.artifact.mkdir(parents=True)
-        (self.root / "plan").mkdir()
-        self.settings = dict(
-            protocol_version=1, operation_id=digest("id"), engine="PostgreSQL",
-            coordination_digest=digest("realm"), artifact_reference="oci://app:v1",
-            target_url=f"postgresql://postgres@/postgres?host={os.environ['HOME']}",
-            registry_dir=self.root, plan_dir=self.root / "plan", dispatch_not_after=after(90),
-            execution_not_after=after(90), termination_grace_seconds=30)
-
-    def start(self, operation, **settings):
-        settings = {**self.settings, **settings, "operation": operation}
-        env = {f"PTAH_{name.upper()}": str(value) for name, value in settings.items()}
-        return subprocess.Popen([self.program], stdout=subprocess.PIPE, text=True,
-                                env={**env, "TERMINATION_LOG": self.root / "summary"})
-
-    def finish(self, process, error=None):
-        """Returns the payload of the frame, which must have the given error code."""
-        header, payload, _ = process.communicate(timeout=60)[0].splitlines()
-        assert header == f"ptah-result-begin {len(payload)} {digest(payload)}"
-        frame = json.loads(payload)
-        assert frame.get("error", {}).get("code") == error, frame
-        assert process.returncode == (1 if error else 0)
-        if frame["operation"] == "migration-apply":
-            assert digest(payload) in (self.root / "summary").read_text()
-        return frame
-
-    def perform(self, operation, error=None, **settings):
-        return self.finish(self.start(operation, **settings), error)
-
-    def approve(self, *files):
-        for version, text in enumerate(files, 1):
-            (self.artifact / f"{version}_step.sql").write_text(text)
-        self.settings["expect_sequence"] = ",".join(
-            f"{one['version']}:{one['checksum']}" for one in self.history()["pending"])
-
-    def history(self):
-        return self.perform("migration-history")["migrationHistory"]
-
-    def assert_run(self, frame, outcome, applied):
-        run = frame["migrationRun"]
-        assert (run["outcome"], run.get("applied", [])) == (outcome, applied)
-        assert frame.get("uncertain", False) == (outcome in ("partial", "unknown"))
-
-    def plan(self, **settings):
-        """Plans, mounts the plan in two chunks, and returns its text."""
-        frame = self.perform("plan", **settings)
-        (self.root / "plan/p-000").write_text(frame["stdout"][:50])
-        (self.root / "plan/p-001").write_text(frame["stdout"][50:])
-        self.settings["plan_content_digest"] = frame["planContentDigest"]
-        return frame["stdout"]
-
-    def start_slow_run(self, **settings):
-        self.approve(FIRST, SLOW)
-        process = self.start("migration-apply", **settings)
-        wait_until(sleepers)
-        return process
-
-
-@pytest.fixture
-def runner(database, ptah_runner, directory):
-    sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
-    return Runner(ptah_runner, directory)
 
 
 def test_an_artifact_is_addressed_by_its_content(runner):
@@ -170,20 +58,33 @@ def test_an_unapproved_sequence_does_not_run(runner):
     assert tables() == []
 
 
-def test_a_failed_file_is_rolled_back(runner):
+def test_a_release_without_an_applied_file_does_not_run(runner):
+    runner.approve("CREATE TABLE a (n int)", "INSERT INTO a VALUES (1)", "SELECT 1")
+    runner.perform("migration-apply")
+    (runner.artifact / "2_step.sql").rename(runner.artifact / "4_step.sql")
+    runner.approve()
+    assert runner.history()["missingVersions"] == [2]
+    runner.assert_run(runner.perform("migration-apply", "RunFailed"), "failed", [])
+    assert sql("TABLE a") == ["1"]
+
+
+def test_a_failed_file_is_rolled_back_and_leaves_a_dirty_row(runner):
     runner.approve(FIRST, "CREATE TABLE b (); SELECT 'private'::int")
     frame = runner.perform("migration-apply", "RunFailed")
     runner.assert_run(frame, "failed", [1])
     assert "private" not in str(frame)
     assert tables() == ["a"]
+    assert runner.history()["dirty"]
+    runner.approve(FIRST, "CREATE TABLE b ()")
+    runner.assert_run(runner.perform("migration-apply", "RunFailed"), "failed", [])
 
 
-@pytest.mark.parametrize("mode, text", (
-    ("file", f"{FIRST}; COMMIT; SELECT 1/0"), ("none", "SELECT 1/0")))
-def test_a_partly_committed_file_is_never_repeated(runner, mode, text):
+@pytest.mark.parametrize("mode, text, outcome", (
+    ("file", f"{FIRST}; COMMIT; SELECT 1/0", "partial"), ("none", "SELECT 1/0", "unknown")))
+def test_a_file_that_may_have_committed_a_part_is_never_repeated(runner, mode, text, outcome):
     runner.approve(text)
     frame = runner.perform("migration-apply", "RunUncertain", transaction_mode=mode)
-    runner.assert_run(frame, "partial", [])
+    runner.assert_run(frame, outcome, [])
     assert runner.history()["dirty"]
     runner.assert_run(runner.perform("migration-apply", "RunFailed"), "failed", [])
 
@@ -213,7 +114,7 @@ def test_the_deadline_cancels_a_statement(runner):
 
 def test_a_run_excludes_others_and_reports_its_progress_on_sigterm(runner):
     process = runner.start_slow_run()
-    assert "lock" in runner.perform("migration-apply", "RunFailed")["error"]["message"]
+    runner.perform("migration-apply", "DatabaseLocked", lock_timeout_seconds=1)
     process.terminate()
     runner.assert_run(runner.finish(process, "RunFailed"), "failed", [1])
 
@@ -306,9 +207,6 @@ def test_the_fingerprint_omits_rows_excluded_tables_and_the_databases_identity(r
 
 
 def test_only_one_of_two_concurrent_runs_applies_a_plan(runner):
-    def wait_for_blocked(count):
-        wait_until(lambda: len(sql("SELECT pid FROM pg_locks WHERE NOT granted")) == count)
-
     (runner.artifact / "a.table").write_text("id int")
     sql("CREATE TABLE a ()")
     runner.plan()
@@ -316,9 +214,10 @@ def test_only_one_of_two_concurrent_runs_applies_a_plan(runner):
                  stderr=subprocess.DEVNULL):
         wait_until(sleepers)
         first = runner.start("apply")
-        wait_for_blocked(1)
+        wait_until(lambda: sql("SELECT pid FROM pg_locks WHERE NOT granted"))
         second = runner.start("apply")
-        wait_for_blocked(2)
+        wait_until(lambda: len(sql("SELECT pid FROM pg_stat_activity "
+                                   "WHERE query ~ '^SELECT pg_try_advisory_lock'")) == 1)
         sql(f"SELECT pg_cancel_backend({sleepers()[0]})")
     runner.finish(first)
     runner.finish(second, "StalePlan")

@@ -161,8 +161,7 @@ class MigrationWrite {
         report.pending().empty() && !ExecutorMayWrite() &&
         was_.unresolved_run().target_identity_digest() == frame.target_identity_digest();
     if (was_.has_unresolved_run() && !settles) return BlockedBy(api::reason::kApplyOutcomeUnknown);
-    if (report.current_version() > report.artifact_version())
-      return BlockedBy(api::reason::kHistoryAhead);
+    if (!report.missing_versions().empty()) return BlockedBy(api::reason::kHistoryAhead);
     PhaseIs(report.pending().empty() ? api::phase::kInSync : api::phase::kPlanning);
   }
 

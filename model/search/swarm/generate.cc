@@ -20,12 +20,13 @@ using sim::Act;
 // so that the quiet phase also checks the recovery after the help.
 constexpr Act kHelp[] = {Act::kApprove,   Act::kAcknowledge,   Act::kResume,
                          Act::kGrant,     Act::kRestorePolicy, Act::kFreeProjection,
-                         Act::kResumeJob, Act::kCorrectSpec,   Act::kForceDeletePod};
+                         Act::kResumeJob, Act::kCorrectSpec,   Act::kForceDeletePod,
+                         Act::kEndSession};
 
 // Everyday disruptions, which are drawn more often.
 constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspend,   Act::kEditSpec,
                              Act::kUpgrade, Act::kReboot,           Act::kDeleteJob, Act::kDrift,
-                             Act::kRepair};
+                             Act::kRepair,  Act::kUndo};
 
 constexpr Act kCorrections[] = {Act::kPushTag, Act::kShipCorrection, Act::kRevertRelease,
                                 Act::kUndo};
