@@ -6,9 +6,17 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "model/catalog/rules.h"
+#include "model/scenarios/failure_table.h"
 #include "reports/tables/definitions.h"
 
 namespace gate {
+namespace {
+
+std::string OutOfDate(const std::string& path) {
+  return absl::StrCat(path, " is out of date; run ./stopgap gate --quick --write");
+}
+
+}  // namespace
 
 std::string DocPath(const std::string& name) { return absl::StrCat(base::Root(), "/docs/", name); }
 
@@ -27,22 +35,31 @@ void AddDefinitions(reports::Result& result) {
 }
 
 std::string DriftFrom(const std::string& name, const std::string& text) {
-  if (SourceOf("docs/" + name) == text) return "";
-  return absl::StrCat("docs/", name, " is out of date; run ./stopgap gate --quick --write");
+  return SourceOf("docs/" + name) == text ? "" : OutOfDate("docs/" + name);
 }
+
+namespace {
+
+// Returns the text of each generated file by its path in the repository.
+std::map<std::string, std::string> GeneratedFiles() {
+  std::map<std::string, std::string> files = model::FilesOfFailureTable();
+  for (auto& [name, text] : reports::ReferencePages()) files["docs/" + name] = std::move(text);
+  return files;
+}
+
+}  // namespace
 
 std::vector<std::string> StaleReferencePages() {
   std::vector<std::string> stale;
-  for (const auto& [name, text] : reports::ReferencePages()) {
-    std::string drift = DriftFrom(name, text);
-    if (!drift.empty()) stale.push_back(std::move(drift));
+  for (const auto& [path, text] : GeneratedFiles()) {
+    if (SourceOf(path) != text) stale.push_back(OutOfDate(path));
   }
   return stale;
 }
 
 absl::Status WriteReferencePages() {
-  for (const auto& [name, text] : reports::ReferencePages())
-    RETURN_IF_ERROR(base::WriteFile(DocPath(name), text));
+  for (const auto& [path, text] : GeneratedFiles())
+    RETURN_IF_ERROR(base::WriteFile(absl::StrCat(base::Root(), "/", path), text));
   return absl::OkStatus();
 }
 

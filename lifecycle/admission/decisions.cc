@@ -16,6 +16,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/migration/inputs.h"
+#include "lifecycle/dispatch/unconfirmed_apply.h"
 #include "lifecycle/migration/plan.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/schema/plan_object.h"
@@ -268,7 +269,9 @@ absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan
       Permitted(rules::ApprovalRequired({.family = rules::Family::kSchema,
                                          .policy = schema.spec().policy().apply(),
                                          .destructive = record.destructive(),
-                                         .privilege_changes = record.privilege_changes_size() > 0}),
+                                         .privilege_changes = record.privilege_changes_size() > 0,
+                                         .repeats_apply =
+                                             dispatch::WouldRepeatApply(schema.status())}),
                 record.has_approval()));
   if (!PolicyHolds(plan.spec(), schema.spec().desired().verification_policy_from(), namespace_,
                    reader)) {
@@ -285,9 +288,7 @@ absl::Status FenceApply(const api::PtahMigration& migration, const api::PtahMigr
   if (HoldsAnotherRun(migration)) return Refused("an earlier run is unresolved");
   const std::string& namespace_ = migration.metadata().namespace_();
   const api::ActiveOperation& claim = migration.status().active_operation();
-  RETURN_IF_ERROR(Permitted(rules::ApprovalRequired({.family = rules::Family::kMigration,
-                                                     .policy = migration.spec().policy().apply()}),
-                            claim.has_approval_ref()));
+  RETURN_IF_ERROR(Permitted(migration::PermissionOf(migration), claim.has_approval_ref()));
   const std::string why = migration::PlanMoved(plan, migration);
   if (!why.empty()) return Refused(why);
   if (!PolicyHolds(plan.spec(), migration.spec().artifact().verification_policy_from(), namespace_,

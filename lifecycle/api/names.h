@@ -120,6 +120,8 @@ inline constexpr char kHistoryDirty[] = "HistoryDirty";
 inline constexpr char kHistoryModified[] = "HistoryModified";
 inline constexpr char kHistoryOutOfOrder[] = "HistoryOutOfOrder";
 inline constexpr char kHistoryAhead[] = "HistoryAhead";
+inline constexpr char kApplyHadNoEffect[] = "ApplyHadNoEffect";
+inline constexpr char kTargetMoved[] = "TargetMoved";
 inline constexpr char kApplyOutcomeUnknown[] = "ApplyOutcomeUnknown";
 // Reasons that the Job controller sets on a Failed condition.
 inline constexpr char kBackoffLimitExceeded[] = "BackoffLimitExceeded";

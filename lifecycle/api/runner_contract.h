@@ -7,8 +7,6 @@
 #ifndef LIFECYCLE_API_RUNNER_CONTRACT_H_
 #define LIFECYCLE_API_RUNNER_CONTRACT_H_
 
-#include <string_view>
-
 namespace lifecycle::api {
 
 inline constexpr char kExecutorContainer[] = "ptah";
@@ -58,8 +56,8 @@ inline constexpr char kEnvProtectedTables[] = "PTAH_PROTECTED_TABLES";
 inline constexpr char kEnvPlanContentDigest[] = "PTAH_PLAN_CONTENT_DIGEST";
 inline constexpr char kPlanVolume[] = "plan";
 
-// Frame error codes of an operation that ran correctly but refused its input (check-a-reading).
-// Also used as condition reasons.
+// Frame error codes. The first three are results of a reading (check-a-reading), and also condition
+// reasons. The manager treats every other code alike, whether or not it is listed here.
 namespace error_code {
 inline constexpr char kVerificationRefused[] = "VerificationRefused";
 inline constexpr char kProtectedTable[] = "ProtectedTable";
@@ -72,12 +70,6 @@ inline constexpr char kStatementFailed[] = "StatementFailed";
 // Another session has kept the database lock for too long (hold-the-database-lock).
 inline constexpr char kDatabaseLocked[] = "DatabaseLocked";
 }  // namespace error_code
-
-// Whether a reading with this error code would fail again for the same digest, so that only a new
-// Resolve can help (resolve-the-source-again).
-inline bool RulesOutTheDigest(std::string_view code) {
-  return code == error_code::kArtifactNotFound || code == error_code::kInvalidArtifact;
-}
 
 // At the deadline the executor signals its child to stop, and kills it after this fraction of the
 // termination grace period (end-the-run-in-time, leave-time-for-the-frame).

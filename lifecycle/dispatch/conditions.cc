@@ -8,8 +8,6 @@
 namespace lifecycle::dispatch {
 namespace {
 
-constexpr size_t kMessageMax = 1024;
-
 api::Condition& Find(absl::string_view type, Conditions& conditions) {
   for (api::Condition& condition : conditions) {
     if (condition.type() == type) return condition;
@@ -29,7 +27,7 @@ void SetCondition(const ConditionValue& value, Conditions& conditions) {
     condition.set_last_transition_time_ms(value.now_ms);
   }
   condition.set_reason(std::string(value.reason));
-  condition.set_message(std::string(value.message.substr(0, kMessageMax)));
+  condition.set_message(std::string(value.message.substr(0, kMessageBytesMax)));
   condition.set_observed_generation(value.generation);
 }
 

@@ -15,13 +15,16 @@
 
 namespace lifecycle::dispatch {
 
+// The length to which a message in the status is cut.
+inline constexpr size_t kMessageBytesMax = 1024;
+
 using Conditions = google::protobuf::RepeatedPtrField<api::Condition>;
 
 struct ConditionValue {
   absl::string_view type = "";
   bool status = false;  // True or False.
   absl::string_view reason = "";
-  absl::string_view message = "";  // Truncated to 1024 bytes by SetCondition.
+  absl::string_view message = "";  // Cut to kMessageBytesMax by SetCondition.
   int64_t generation = 0;
   int64_t now_ms = 0;
 };

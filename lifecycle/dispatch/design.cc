@@ -52,7 +52,6 @@ std::vector<Design> NamedDesigns() {
   newer.policy.looks_after_unclear_create = false;
   newer.policy.waits_for_create = false;
   newer.policy.finishes_run_before_rotation = false;
-  newer.policy.pauses_suspended_proof = false;
   newer.policy.ends_proof_without_artifact = false;
   newer.policy.refreshes_snapshot = false;
   newer.policy.keeps_plan_of_invalid_approval = false;

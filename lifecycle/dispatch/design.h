@@ -46,8 +46,6 @@ struct Policy {
   // A running Apply finishes under its binding if the new manager can read its report. Otherwise a
   // new binding makes its outcome unknown.
   bool finishes_run_before_rotation = true;
-  // Suspending a schema pauses its proof. Otherwise the proof completes first.
-  bool pauses_suspended_proof = true;
   // A proof ends if its artifact is gone from the registry. Otherwise it waits for the artifact.
   bool ends_proof_without_artifact = true;
   // A claim takes a new snapshot once if its Pod template differs. Otherwise it is refused.

@@ -86,6 +86,11 @@ struct PodEvidence {
   bool trusted = false;             // Its executor terminated.
   std::string termination_message;  // Only when trusted.
   std::string refusal;              // The reason why its node refused it, if it did.
+  bool has_started = false;         // Its executor is running, or has terminated.
+  // In the words of the kubelet or the scheduler, if they give any: why it is still pending, and
+  // why it has failed.
+  std::string why_not_started;
+  std::string why_failed;
   bool all_stopped = true;          // Every Pod counted has stopped.
 
   // Returns whether there is exactly one valid Pod, and its executor terminated or was refused.

@@ -482,6 +482,7 @@ JobEnd EndOf(const Job& job) {
     end.terminal = true;
     end.succeeded = end.succeeded || complete;
     end.at_ms = condition.last_transition_time_ms();
+    end.reason = condition.reason();
   }
   return end;
 }

@@ -68,6 +68,7 @@ struct JobEnd {
   // The transition time of the first True condition other than Suspended, such as FailureTarget. No
   // Pod starts after it. 0 if there is none.
   int64_t decided_at_ms = 0;
+  std::string reason = {};  // Of the terminal condition, such as "DeadlineExceeded".
 };
 // Derives the completion state from the Job's conditions.
 JobEnd EndOf(const api::Job& job);

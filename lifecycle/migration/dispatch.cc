@@ -23,17 +23,15 @@ using api::PassResult;
 using dispatch::StepResult;
 
 // Discards the claim but keeps its still valid plan (set-the-apply-deadlines,
-// ask-for-another-approval).
-PassResult DiscardAndWaitForDecision(Pass& pass) {
+// ask-for-another-approval). The next refresh is due after `refresh_ms`.
+PassResult DiscardAndWaitForDecision(int64_t refresh_ms, Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const bool approval_required =
-      rules::ApprovalRequired(
-          {.family = rules::Family::kMigration, .policy = pass.spec().policy().apply()}) ==
-      rules::ApplyPermission::kApprovalRequired;
+      PermissionOf(pass.resource()) == rules::ApplyPermission::kApprovalRequired;
   return Discard(
       [&](api::PtahMigrationStatus& status) {
         ShowPlan(approval_required, moment, status);
-        status.set_next_reconciliation_time_ms(moment.now_ms + pass.IntervalMs());
+        status.set_next_reconciliation_time_ms(moment.now_ms + refresh_ms);
       },
       pass);
 }
@@ -70,7 +68,7 @@ StepResult MigrationDispatch::Authorize() {
   const bool applies = operation().mutating;
   if (applies && pass_.NowMs() >= claim().dispatch_not_after_ms()) {
     pass_.client().Journal("retire-a-late-apply");
-    return DiscardAndWaitForDecision(pass_);
+    return DiscardAndWaitForDecision(/*refresh_ms=*/0, pass_);
   }
   if (pass_.spec().suspend()) {
     pass_.client().Journal("suspend-a-migration");
@@ -120,7 +118,7 @@ StepResult MigrationDispatch::AuthorizeApproval() {
     case rules::ConsumeStep::kWriteConsumed:
       return std::nullopt;
     case rules::ConsumeStep::kRetire:
-      return pass_.policy().keeps_plan_of_invalid_approval ? DiscardAndWaitForDecision(pass_)
+      return pass_.policy().keeps_plan_of_invalid_approval ? DiscardAndWaitForDecision(pass_.IntervalMs(), pass_)
                                                            : DiscardWithPlan(pass_);
     case rules::ConsumeStep::kError:
       break;
@@ -180,7 +178,7 @@ StepResult MigrationDispatch::Consume() {
     case rules::ConsumeStep::kProceed:
       return std::nullopt;
     case rules::ConsumeStep::kRetire:
-      return DiscardAndWaitForDecision(pass_);
+      return DiscardAndWaitForDecision(pass_.IntervalMs(), pass_);
     case rules::ConsumeStep::kWriteConsumed:
       RETURN_IF_ERROR(MarkConsumed(*held.approval, pass_));
       return std::nullopt;

@@ -897,7 +897,6 @@ TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
     std::vector<int64_t> pending;
     for (int file = 0; file < files; ++file) pending.push_back(4 + file);
     api::FramePayload history = fixture.HistoryFrame(pending);
-    history.mutable_migration_history()->set_artifact_version(pending.back());
     history.mutable_migration_history()->set_fingerprint(TestDigest('9'));
     fixture.EndJobWithFrame(history);
     fixture.Pass();

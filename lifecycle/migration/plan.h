@@ -19,6 +19,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/migration/inputs.h"
 #include "lifecycle/migration/pass.h"
+#include "lifecycle/rules/approval_selection.h"
 
 namespace lifecycle::migration {
 
@@ -52,6 +53,9 @@ absl::StatusOr<PlanReading> ReadCurrentPlan(const api::ObjectRef& ref, Pass& pas
 // (migration-plan-created). Returns AlreadyExists if a conflicting object has the name, and
 // propagates other API errors.
 absl::StatusOr<StoredPlan> PublishPlan(api::PtahMigrationPlan plan, Pass& pass);
+
+// Returns whether the migration's current plan may run, and whether it needs an approval.
+rules::ApplyPermission PermissionOf(const api::PtahMigration& migration);
 
 }  // namespace lifecycle::migration
 

@@ -54,7 +54,11 @@ api::PassResult DiscardToPending(Pass& pass, api::Site site = api::Site::Here())
 api::PassResult DiscardAsFailed(absl::string_view why, Pass& pass,
                                 api::Site site = api::Site::Here());
 
-// Schedules a new attempt, with a new Job name, after the retry delay (retry-the-reading). `job`
+// Drops a reading that has failed, shows `why`, and restarts from Resolve after the retry delay
+// (resolve-the-source-again). `job` may be null; it gets its cleanup TTL first.
+api::PassResult FailReading(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);
+
+// Schedules a new attempt of a reading whose Job is lost or changed (retry-the-reading). `job`
 // may be null; it gets its cleanup TTL first if MayGetCleanupTtl allows. Returns FailedPrecondition
 // if the claim is not read-only.
 api::PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);

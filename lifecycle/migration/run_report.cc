@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "lifecycle/dispatch/harvest.h"
 #include "lifecycle/migration/settle.h"
 #include "lifecycle/rules/settle_rule.h"
 
@@ -35,9 +36,8 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
                        !(facts.coordination_equal && facts.target_equal);
   std::vector<absl::string_view> parts;
   if (another) parts.push_back(kReachedAnother);
-  // A termination summary has only the error's code.
-  const api::FrameError& error = payload.error();
-  if (payload.has_error()) parts.push_back(error.message().empty() ? error.code() : error.message());
+  const std::string cause = dispatch::CauseOf(payload);
+  if (payload.has_error()) parts.push_back(cause);
   if (!note.empty()) parts.push_back(note);
   if (parts.empty() && !facts.report_present) parts.push_back("the run did not start");
   if (parts.empty() && facts.reported == rules::RunOutcome::kFailed)

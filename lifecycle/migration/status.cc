@@ -5,7 +5,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/lingering_pods.h"
-#include "lifecycle/dispatch/refused_pods.h"
+#include "lifecycle/dispatch/unconfirmed_apply.h"
 
 namespace lifecycle::migration {
 namespace {
@@ -82,9 +82,10 @@ void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationSta
   ClearBlocked(moment, status);
 }
 
-void ShowRefusedPod(bool refused, const Moment& moment, api::PtahMigrationStatus& status) {
-  SetCondition(api::condition::kProgressing, true, refused ? dispatch::kPodRefused : kWorking,
-               dispatch::RefusedPodsMessage(refused), moment, status);
+void ShowPodTrouble(const dispatch::PodTrouble& trouble, const Moment& moment,
+                    api::PtahMigrationStatus& status) {
+  SetCondition(api::condition::kProgressing, true,
+               trouble.message.empty() ? kWorking : trouble.reason, trouble.message, moment, status);
 }
 
 void ShowLingeringPod(absl::string_view message, const Moment& moment,
@@ -165,7 +166,10 @@ void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationSt
   status.set_phase(approval_required ? api::phase::kAwaitingApproval : api::phase::kPlanning);
   SetWorking(false, moment, status);
   SetApprovalRequired(approval_required, moment, status);
-  SetReady(false, kPlanPublished, moment, status);
+  const char* reason =
+      dispatch::WouldRepeatApply(status) ? api::reason::kApplyHadNoEffect : kPlanPublished;
+  SetCondition(api::condition::kReady, false, reason, dispatch::WarningAboutPlan(status), moment,
+               status);
   ClearBlocked(moment, status);
 }
 

@@ -13,6 +13,7 @@
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/migration.pb.h"
+#include "lifecycle/dispatch/pod_trouble.h"
 
 namespace lifecycle::migration {
 
@@ -32,9 +33,9 @@ void SetCondition(absl::string_view type, bool value, absl::string_view reason,
 void ShowObservedGeneration(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets `phase` and Progressing=True, for an active claim.
 void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationStatus& status);
-// Sets or clears the Progressing message about a Pod that does not match the claim
-// (wait-for-a-running-job).
-void ShowRefusedPod(bool refused, const Moment& moment, api::PtahMigrationStatus& status);
+// Sets or clears the Progressing message about the Pod of a running Job (wait-for-a-running-job).
+void ShowPodTrouble(const dispatch::PodTrouble& trouble, const Moment& moment,
+                    api::PtahMigrationStatus& status);
 // Sets the Progressing message about a Pod that has outlived its deadline, or clears it if
 // `message` is empty (report-a-lingering-pod).
 void ShowLingeringPod(absl::string_view message, const Moment& moment,

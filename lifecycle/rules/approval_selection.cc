@@ -62,6 +62,7 @@ ApplyPermission ApprovalRequired(const ApplyPolicyFacts& facts) {
     return ApplyPermission::kApprovalRequired;
   }
   if (facts.policy != "Always") return ApplyPermission::kNeverApplies;
+  if (facts.repeats_apply) return ApplyPermission::kApprovalRequired;
   const bool needs_a_person =
       facts.family == Family::kSchema && (facts.destructive || facts.privilege_changes);
   return needs_a_person ? ApplyPermission::kApprovalRequired : ApplyPermission::kNoApprovalNeeded;

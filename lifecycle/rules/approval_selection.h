@@ -117,6 +117,7 @@ struct ApplyPolicyFacts {
   absl::string_view policy = "";  // spec.policy.apply; empty is the default, OnApproval.
   bool destructive = false;
   bool privilege_changes = false;
+  bool repeats_apply = false;  // See hold-back-a-repeated-apply.
 };
 
 // Returns whether the policy lets the plan run, and whether it needs an approval. An unrecognized

@@ -47,7 +47,7 @@ enum class HarvestFault {
   kProtocolRefusal,  // The runner does not support the requested protocol version.
 };
 
-// The first three record an unknown outcome, drop the claim, or start a new attempt.
+// The first three record an unknown outcome, drop the claim, or try again after a delay.
 enum class HarvestDisposition {
   kUnaccounted,
   kDiscard,

@@ -13,7 +13,7 @@
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
-#include "lifecycle/dispatch/refused_pods.h"
+#include "lifecycle/dispatch/pod_trouble.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/job_verdict.h"
 #include "lifecycle/schema/approvals.h"
@@ -34,14 +34,14 @@ namespace {
 using dispatch::StepResult;
 using StoredJob = api::Stored<api::Job>;
 
-// wait-for-a-running-job: sets or clears the condition for a Pod that does not match the claim.
-absl::Status ShowRefusedPods(Pass& pass, const api::Job& job) {
-  const std::optional<bool> refused =
-      dispatch::RefusedPodsToShow(pass.client(), *pass.claim(), job, pass.status().conditions());
-  if (!refused) return absl::OkStatus();
+// wait-for-a-running-job: sets or clears the condition about the Job's Pod.
+absl::Status ReportPodTrouble(Pass& pass, const api::Job& job) {
+  const std::optional<dispatch::PodTrouble> trouble =
+      dispatch::PodTroubleToShow(pass.client(), *pass.claim(), job, pass.status().conditions());
+  if (!trouble) return absl::OkStatus();
   return pass.WriteStatus([&](api::PtahSchemaStatus& next) {
-    pass.SetCondition(api::condition::kReconciliationFailed, *refused, dispatch::kPodRefused,
-                      dispatch::RefusedPodsMessage(*refused), next);
+    pass.SetCondition(api::condition::kReconciliationFailed, !trouble->message.empty(),
+                      trouble->reason, trouble->message, next);
   });
 }
 
@@ -104,14 +104,14 @@ PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
     constexpr char kWhy[] = "the claim's Job can no longer run but has no terminal condition";
     pass.client().Journal("give-up-a-job-that-never-ends");
     return work.operation().mutating ? RecordUnknownOutcome(pass, {.job = &job, .why = kWhy})
-                                     : RetryReading(pass, nullptr, kWhy);
+                                     : FailReading(pass, nullptr, kWhy);
   }
   pass.client().Journal("wait-for-a-running-job");
-  RETURN_IF_ERROR(ShowRefusedPods(pass, *job));
+  RETURN_IF_ERROR(ReportPodTrouble(pass, *job));
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// A reading that always fails keeps its claim forever, so a settlement must stop its next attempt.
+// A reading that cannot be dispatched keeps its claim forever, so a settlement must stop its next attempt.
 PassResult DropSettledReading(Pass& pass) {
   pass.client().Journal("drop-a-settled-proofs-reading");
   return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus& next) {

@@ -9,6 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/conditions.h"
+#include "lifecycle/dispatch/unconfirmed_apply.h"
 #include "lifecycle/rules/approval_selection.h"
 
 namespace lifecycle::schema {
@@ -115,12 +116,15 @@ absl::StatusOr<std::optional<StoredApproval>> Read(Pass& pass, const std::string
 
 bool ApprovalIsRequired(const Pass& pass) {
   return pass.plan() != nullptr &&
-         rules::ApprovalRequired(
-             {.family = rules::Family::kSchema,
-              .policy = pass.spec().policy().apply(),
-              .destructive = pass.plan()->destructive(),
-              .privilege_changes = pass.plan()->privilege_changes_size() > 0}) ==
-             rules::ApplyPermission::kApprovalRequired;
+         PermissionFor(pass, *pass.plan()) == rules::ApplyPermission::kApprovalRequired;
+}
+
+rules::ApplyPermission PermissionFor(const Pass& pass, const api::PlanRecord& plan) {
+  return rules::ApprovalRequired({.family = rules::Family::kSchema,
+                                  .policy = pass.spec().policy().apply(),
+                                  .destructive = plan.destructive(),
+                                  .privilege_changes = plan.privilege_changes_size() > 0,
+                                  .repeats_apply = dispatch::WouldRepeatApply(pass.status())});
 }
 
 absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshness) {

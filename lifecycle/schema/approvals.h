@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/schema/pass.h"
 
 namespace lifecycle::schema {
@@ -26,6 +27,9 @@ using StoredApproval = api::Stored<api::PtahSchemaApproval>;
 // Returns true if status.plan is set and needs an approval under spec.policy
 // (lifecycle/rules/approval_selection.h).
 bool ApprovalIsRequired(const Pass& pass);
+
+// Returns whether `plan` may run, and whether it needs an approval.
+rules::ApplyPermission PermissionFor(const Pass& pass, const api::PlanRecord& plan);
 
 struct ApprovalChoice {
   // The approval to reserve, when one authorizes the plan.

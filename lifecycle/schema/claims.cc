@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/conditions.h"
 
@@ -48,6 +49,21 @@ void BindPlanning(const Pass& pass, ActiveOperation& claim) {
   if (pass.spec().has_dev()) *claim.mutable_observation_dev() = pass.spec().dev();
 }
 
+// prove-through-the-current-secret: copies the settings that only decide how a reading connects.
+// The reading still counts only if it reports the Apply's database.
+void ConnectAsSpecified(const Pass& pass, ActiveOperation& claim) {
+  const api::PtahSchemaSpec& spec = pass.spec();
+  *claim.mutable_target()->mutable_url_from() = spec.target().url_from();
+  api::OciAccess source = SourceAccess(pass.schema());
+  source.set_resolved_reference(claim.source().resolved_reference());
+  source.set_digest(claim.source().digest());
+  *claim.mutable_source() = std::move(source);
+  claim.clear_observation_dev();
+  if (spec.has_dev()) *claim.mutable_observation_dev() = spec.dev();
+  claim.set_observation_connect_timeout_seconds(spec.execution().connect_timeout_seconds());
+  claim.set_observation_lock_timeout_seconds(spec.policy().lock_timeout_seconds());
+}
+
 // Copies the settings from the pending observation, which spec edits do not affect.
 void BindProof(const api::PendingObservation& proof, ActiveOperation& claim) {
   claim.set_coordination_digest(proof.coordination_digest());
@@ -57,6 +73,7 @@ void BindProof(const api::PendingObservation& proof, ActiveOperation& claim) {
   *claim.mutable_observation_exclude() = proof.exclude();
   *claim.mutable_observation_protected_tables() = proof.protected_tables();
   claim.set_observation_severity(proof.drift_severity());
+  claim.clear_observation_dev();
   if (proof.has_dev()) *claim.mutable_observation_dev() = proof.dev();
   claim.set_observation_connect_timeout_seconds(proof.connect_timeout_seconds());
   claim.set_observation_lock_timeout_seconds(proof.lock_timeout_seconds());
@@ -149,7 +166,17 @@ PassResult ClaimProof(Pass& pass) {
   const bool plan = pass.proof()->plan_required();
   ActiveOperation claim = NewClaim(pass, plan ? api::operation::kPlan : api::operation::kObserve);
   BindProof(*pass.proof(), claim);
+  if (pass.proof()->connects_as_specified()) {
+    pass.client().Journal("prove-through-the-current-secret");
+    ConnectAsSpecified(pass, claim);
+  }
   return WriteClaim(pass, std::move(claim));
+}
+
+void TryTheOtherConnection(const Pass& pass, api::PendingObservation& next) {
+  ActiveOperation as_applied = *pass.claim();
+  BindProof(*pass.proof(), as_applied);
+  next.set_connects_as_specified(api::Equal(as_applied, *pass.claim()));
 }
 
 }  // namespace lifecycle::schema

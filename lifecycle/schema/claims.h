@@ -30,6 +30,11 @@ PassResult ClaimApply(Pass& pass);
 // (claim-the-proof).
 PassResult ClaimProof(Pass& pass);
 
+// Call when the proof's claim has not reached the Apply's database. If it connected as the Apply
+// did, the next reading connects as the spec says now, and otherwise as the Apply did again
+// (prove-through-the-current-secret).
+void TryTheOtherConnection(const Pass& pass, api::PendingObservation& next);
+
 }  // namespace lifecycle::schema
 
 #endif  // LIFECYCLE_SCHEMA_CLAIMS_H_

@@ -6,6 +6,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/dispatch/unconfirmed_apply.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/claims.h"
@@ -15,13 +16,6 @@
 
 namespace lifecycle::schema {
 namespace {
-
-rules::ApplyPermission PermissionFor(const Pass& pass, const api::PlanRecord& plan) {
-  return rules::ApprovalRequired({.family = rules::Family::kSchema,
-                                  .policy = pass.spec().policy().apply(),
-                                  .destructive = plan.destructive(),
-                                  .privilege_changes = plan.privilege_changes_size() > 0});
-}
 
 constexpr char kDestructive[] = "DestructivePlanNotAllowed";
 constexpr char kNeverApplies[] = "PolicyNeverApplies";
@@ -67,7 +61,7 @@ PassResult WaitIn(Pass& pass, const char* phase, const char* reason) {
       next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     }
     pass.SetCondition(api::condition::kApprovalRequired, approval, reason, "", next);
-    pass.SetCondition(api::condition::kReady, false, reason, MessageForReason(reason), next);
+    ShowNotReady(pass, reason, MessageForReason(reason), next);
   }));
   return WaitForRefresh(pass);
 }
@@ -144,6 +138,13 @@ bool RefreshDue(Pass& pass) {
 const char* PolicyBlockMessage(const Pass& pass, const api::PlanRecord& plan) {
   const char* reason = PolicyBlockReason(pass, plan);
   return reason == nullptr ? "" : MessageForReason(reason);
+}
+
+void ShowNotReady(Pass& pass, absl::string_view reason, absl::string_view why,
+                  api::PtahSchemaStatus& next) {
+  if (!why.empty()) return pass.SetCondition(api::condition::kReady, false, reason, why, next);
+  if (dispatch::WouldRepeatApply(next)) reason = api::reason::kApplyHadNoEffect;
+  pass.SetCondition(api::condition::kReady, false, reason, dispatch::WarningAboutPlan(next), next);
 }
 
 const char* PhaseOfPlan(const Pass& pass, const api::PlanRecord& plan) {

@@ -30,6 +30,11 @@ const char* PolicyBlockMessage(const Pass& pass, const api::PlanRecord& plan);
 // Returns a requeue at status.nextReconciliationTime, or no requeue if that is unset.
 PassResult WaitForRefresh(Pass& pass);
 
+// Sets Ready to False in `next`, for a plan that has not run. Unless the policy holds it back
+// because of `why`, the message tells how its last Apply ended (hold-back-a-repeated-apply).
+void ShowNotReady(Pass& pass, absl::string_view reason, absl::string_view why,
+                  api::PtahSchemaStatus& next);
+
 }  // namespace lifecycle::schema
 
 #endif  // LIFECYCLE_SCHEMA_DECIDE_H_

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/cleanup.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/claim_work.h"
+#include "lifecycle/schema/claims.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -54,6 +56,15 @@ int64_t UntilRefresh(Pass& pass) {
 int64_t RetryDelayMs(Pass& pass) {
   const int64_t delay_ms = pass.RetryMs();
   return pass.proof() == nullptr ? delay_ms : std::min(delay_ms, pass.timing().supervision_poll_ms);
+}
+
+// Sets the condition to False that the claim's reading would have confirmed.
+void ShowSubjectInDoubt(Pass& pass, api::PtahSchemaStatus& next) {
+  const std::string& type = pass.claim()->type();
+  if (type == api::operation::kVerify) return;
+  pass.SetCondition(type == api::operation::kResolve ? api::condition::kArtifactResolved
+                                                     : api::condition::kDatabaseReachable,
+                    false, api::phase::kFailed, "", next);
 }
 
 }  // namespace
@@ -140,7 +151,7 @@ PassResult DropLateApply(Pass& pass) {
   const bool approval = ApprovalIsRequired(pass);
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     next.set_phase(approval ? api::phase::kAwaitingApproval : api::phase::kReadyToApply);
-    KeepRefreshDeadline(pass, next);
+    next.set_next_reconciliation_time_ms(pass.NowMs());
     pass.SetCondition(api::condition::kApprovalRequired, approval, kReason, "", next);
   });
   return EndWith(pass, written, PassResult::Now());
@@ -163,6 +174,38 @@ PassResult DiscardReading(Pass& pass, absl::string_view why) {
         next.mutable_source()->clear_verified();
       });
   return EndWith(pass, written, PassResult::Now());
+}
+
+std::string WithAdviceOnProof(const Pass& pass, absl::string_view why) {
+  // The advice must fit into the 1024 bytes of a condition's message.
+  constexpr size_t kCauseBytesMax = 700;
+  std::string message = absl::StrCat(why.substr(0, kCauseBytesMax),
+                                     "; the realm stays locked until the last Apply is proved: "
+                                     "remove the cause");
+  if (!pass.context().design.policy.user_settles_proof) return message;
+  return absl::StrCat(message, ", or end the proof with the annotation ",
+                      api::annotation::kSettleProof, "=", pass.proof()->apply_operation_id());
+}
+
+PassResult FailReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why) {
+  if (dispatch::StepResult waiting = AwaitReaders(pass)) return *std::move(waiting);
+  const bool proves = pass.ClaimServesProof();
+  pass.client().Journal(proves ? "report-a-proof-that-cannot-finish" : "resolve-the-source-again");
+  if (job != nullptr) {
+    api::Stored<api::Job> own = *job;
+    RETURN_IF_ERROR(SetCleanupTtl(pass, own));
+  }
+  const absl::Status written =
+      pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
+        ShowSubjectInDoubt(pass, next);
+        if (proves) {
+          TryTheOtherConnection(pass, *next.mutable_pending_observation());
+          return SetFailure(pass, WithAdviceOnProof(pass, why), next);
+        }
+        ClearPlan(pass, api::phase::kFailed, why, next);
+        SetFailure(pass, why, next);
+      });
+  return EndWith(pass, written, PassResult::After(RetryDelayMs(pass)));
 }
 
 PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why) {

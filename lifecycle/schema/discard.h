@@ -11,6 +11,8 @@
 #ifndef LIFECYCLE_SCHEMA_DISCARD_H_
 #define LIFECYCLE_SCHEMA_DISCARD_H_
 
+#include <string>
+
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
@@ -54,12 +56,19 @@ PassResult DropLateApply(Pass& pass);
 // Drops a read-only claim whose inputs are out of date (discard-the-reading).
 PassResult DiscardReading(Pass& pass, absl::string_view why);
 
-// Schedules a new attempt of a read-only claim after the retry delay (retry-the-reading). If `job`
+// Drops a reading that has failed, shows `why`, and waits for the retry delay. The schema then
+// restarts from Resolve (resolve-the-source-again), or goes on with its proof
+// (report-a-proof-that-cannot-finish). If `job` is not null, it gets its cleanup TTL first.
+PassResult FailReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why);
+
+// Returns `why`, followed by what a person can do about a proof that it keeps from finishing.
+std::string WithAdviceOnProof(const Pass& pass, absl::string_view why);
+
+// Schedules a new attempt of a reading whose Job is lost or changed (retry-the-reading). If `job`
 // is not null, it must be the claim's Job and gets its cleanup TTL first.
 PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why);
 
-// Drops a read-only claim and restarts from Resolve after the retry delay
-// (resolve-the-source-again).
+// Like FailReading, for a Plan outside a proof that has read its database but cannot be used.
 PassResult ResolveSourceAgain(Pass& pass, api::Stored<api::Job>& job, absl::string_view why);
 
 // Sets phase Failed and requeues after the retry delay, keeping any claim (failure-shown).

@@ -20,11 +20,12 @@ class SchemaHarvest final : public dispatch::Harvest {
 
  private:
   int64_t NowMs() override { return pass_.NowMs(); }
+  const dispatch::Conditions& conditions() const override { return pass_.status().conditions(); }
 
   PassResult UseFrame(const api::FramePayload& frame) override {
     if (pass_.operation().mutating) return AccountForApply(frame);
-    if (!end().succeeded && !IsAccountedRefusal(pass_, frame)) {
-      return HandleFault(rules::HarvestFault::kJobNotSucceeded, frame.error().message());
+    if ((!end().succeeded || frame.has_error()) && !IsAccountedRefusal(pass_, frame)) {
+      return HandleFault(rules::HarvestFault::kJobNotSucceeded, dispatch::CauseOf(frame));
     }
     if (frame.truncation().stdout()) {
       return HandleFault(rules::HarvestFault::kUnreadableResult, "the result was truncated");
@@ -37,7 +38,7 @@ class SchemaHarvest final : public dispatch::Harvest {
     pass_.client().Journal("read-a-schema-run");
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
       pass_.client().Journal("unknown-if-schema-run-failed");
-      if (frame.has_error()) return RecordFailure(frame.error());
+      if (frame.has_error()) return Unaccounted(dispatch::CauseOf(frame));
       return HandleFault(rules::HarvestFault::kUnreadableResult,
                          "the run failed or reported an uncertain result");
     }
@@ -51,17 +52,10 @@ class SchemaHarvest final : public dispatch::Harvest {
     return RecordApplied(pass_, job_, *evidence());
   }
 
-  // wait-after-a-failed-run: the proof comes first, so its record carries the error.
-  PassResult RecordFailure(const api::FrameError& error) {
-    const std::string& why = error.message().empty() ? error.code() : error.message();
-    return RecordUnknownOutcome(
-        pass_, {.job = &job_, .evidence = evidence(), .why = why, .has_failed = true});
-  }
-
   PassResult Unaccounted(absl::string_view why) override {
     return RecordUnknownOutcome(pass_, {.job = &job_, .evidence = evidence(), .why = why});
   }
-  PassResult Retry(absl::string_view why) override { return RetryReading(pass_, &job_, why); }
+  PassResult Fail(absl::string_view why) override { return FailReading(pass_, &job_, why); }
   PassResult Discard(absl::string_view why) override {
     RETURN_IF_ERROR(SetCleanupTtl(pass_, job_));
     return DiscardReading(pass_, why);

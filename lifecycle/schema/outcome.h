@@ -33,8 +33,7 @@ struct Uncertain {
   const api::Stored<api::Job>* job = nullptr;
   // Pod evidence already collected in this pass. If null, RecordUnknownOutcome collects it.
   const dispatch::PodEvidence* evidence = nullptr;
-  absl::string_view why;    // The condition message.
-  bool has_failed = false;  // The executor has reported `why` as its error.
+  absl::string_view why;  // The condition message.
 };
 
 // Collects Pod evidence for the claim's recorded Job UID, falling back to `job`, which may be null.

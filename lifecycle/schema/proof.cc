@@ -16,7 +16,6 @@
 #include "lifecycle/schema/claims.h"
 #include "lifecycle/schema/retired.h"
 #include "lifecycle/schema/settlement.h"
-#include "lifecycle/schema/suspension.h"
 
 namespace lifecycle::schema {
 
@@ -118,15 +117,16 @@ absl::Status ShowLingeringPods(Pass& pass, bool active) {
 PassResult WorkOnProof(Pass& pass) {
   if (StepResult ended = RenewProof(pass)) return *std::move(ended);
   ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
-  if (StepResult suspended = SuspendProof(pass)) return *std::move(suspended);
   RETURN_IF_ERROR(ShowLingeringPods(pass, active));
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();
   if (!active && left_ms <= 0) {
     if (UserSettledProof(pass)) return WaiveProof(pass);
     const int64_t pause_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
-    if (pass.status().phase() != api::phase::kBlocked || pause_ms <= 0) return ClaimProof(pass);
-    pass.client().Journal("wait-for-the-proofs-database");
+    const bool is_blocked = pass.status().phase() == api::phase::kBlocked;
+    const bool has_failed = pass.status().phase() == api::phase::kFailed;
+    if (!(is_blocked || has_failed) || pause_ms <= 0) return ClaimProof(pass);
+    pass.client().Journal(is_blocked ? "wait-for-the-proofs-database" : "pause-after-a-failure");
     return PassResult::After(std::min(pause_ms, poll_ms));
   }
   pass.client().Journal("wait-out-the-apply");

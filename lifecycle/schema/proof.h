@@ -3,7 +3,7 @@
 // While status.pendingObservation is set, every pass renews the Apply's Lease and no other work is
 // claimed. The proof starts only when no Apply Pod can still run and observeAfter has passed.
 //
-// See: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods, wait-out-the-apply,
+// See: renew-for-the-proof, watch-the-applys-pods, wait-out-the-apply,
 // claim-the-proof, pod-evidence-merged, proof-lease-lost, only-reads-under-a-proof,
 // proof-waits-for-the-executor, lifecycle/rules/lease_rule.h, lifecycle/rules/may_still_write.h.
 

@@ -58,12 +58,15 @@ PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& fra
   const PolicyIdentity claimed = {pass.claim()->verification_policy_uid(),
                                   pass.claim()->verification_policy_digest()};
   ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
-  if (!policy || *policy != claimed || frame.verification_policy_digest() != claimed.digest) {
+  if (!policy || *policy != claimed) {
     RETURN_IF_ERROR(SetCleanupTtl(pass, job));
     return DropChangedPolicy(pass);
   }
+  if (frame.verification_policy_digest() != claimed.digest) {
+    return FailReading(pass, &job, "the result is for a different verification policy");
+  }
   if (frame.resolved_digest() != pass.status().source().digest()) {
-    return RetryReading(pass, &job, "a different artifact was verified");
+    return FailReading(pass, &job, "a different artifact was verified");
   }
   const bool refused = frame.has_error();
   if (refused) pass.client().Journal("record-a-refused-artifact");
@@ -89,7 +92,7 @@ PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& fra
 // (keep-what-still-fits).
 PassResult AcceptObserve(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
-    return RetryReading(pass, &job, "a different database was read");
+    return FailReading(pass, &job, "a different database was read");
   }
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     *next.mutable_target() = TargetRecordOf(pass, frame, pass.NowMs());
@@ -118,9 +121,8 @@ PassResult ReportOccupiedName(Pass& pass, StoredJob& job, absl::string_view why)
 // schema-plan-recorded: an ordinary Plan.
 PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
-    return RetryReading(pass, &job, "the plan was computed for a different realm");
+    return FailReading(pass, &job, "the plan was computed for a different realm");
   }
-  // The claim pins the observed database, so retrying it would fail forever.
   if (frame.target_identity_digest() != pass.claim()->target_identity_digest()) {
     return ResolveSourceAgain(pass, job, "the planned database differs from the observed database");
   }
@@ -128,13 +130,13 @@ PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame
   std::optional<api::PlanRecord> plan;
   const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
   if (!changes && frame.plan_outcome() != api::plan_outcome::kNoChanges) {
-    return RetryReading(pass, &job, "the result has no valid plan outcome");
+    return FailReading(pass, &job, "the result has no valid plan outcome");
   }
   if (changes) {
     RETURN_IF_ERROR(SetCleanupTtl(pass, job));
     ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
     if (published.name_is_occupied) return ReportOccupiedName(pass, job, published.why_not);
-    if (!published.plan) return RetryReading(pass, &job, published.why_not);
+    if (!published.plan) return FailReading(pass, &job, published.why_not);
     plan = RecordOf(**published.plan);
   }
   pass.client().Journal("keep-what-still-fits");
@@ -151,25 +153,15 @@ PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame
 bool IsAccountedRefusal(const Pass& pass, const api::FramePayload& frame) {
   const std::string& type = pass.claim()->type();
   const std::string& code = frame.error().code();
-  // A proof's artifact was parsed for its plan, so a later failure to parse it ends no proof.
-  const bool needs_another_digest = pass.ClaimServesProof()
-                                        ? code == api::error_code::kArtifactNotFound
-                                        : api::RulesOutTheDigest(code);
   return (type == api::operation::kVerify && code == api::error_code::kVerificationRefused) ||
          (type == api::operation::kPlan && code == api::error_code::kProtectedTable) ||
-         needs_another_digest;
+         (pass.ClaimServesProof() && code == api::error_code::kArtifactNotFound);
 }
 
 PassResult AcceptReading(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   pass.client().Journal("check-a-reading");
-  if (frame.has_error() && !IsAccountedRefusal(pass, frame)) {
-    return RetryReading(pass, &job, frame.error().message());
-  }
   if (pass.ClaimServesProof()) return AcceptProofReading(pass, job, frame);
   const std::string& type = pass.claim()->type();
-  if (api::RulesOutTheDigest(frame.error().code())) {
-    return ResolveSourceAgain(pass, job, frame.error().message());
-  }
   if (type == api::operation::kResolve) return AcceptResolve(pass, job, frame);
   if (type == api::operation::kVerify) return AcceptVerify(pass, job, frame);
   if (type == api::operation::kObserve) return AcceptObserve(pass, job, frame);

@@ -14,12 +14,13 @@
 
 namespace lifecycle::schema {
 
-// Returns true if the frame's error is a definite result that should not be retried: verification
-// refused the artifact, the plan touches a protected table, or the artifact does not exist.
+// Returns true if the frame's error is a definite result and no failure: verification refused
+// the artifact, the plan touches a protected table, or a proof's artifact no longer exists.
 bool IsAccountedRefusal(const Pass& pass, const api::FramePayload& frame);
 
-// Validates `frame` against the read-only claim and stores the result, or retries or discards the
-// claim on a mismatch (retry-the-reading). `frame` must come from the claim's Job. Ends the pass.
+// Validates `frame` against the read-only claim and stores the result, or gives up the claim on a
+// mismatch (resolve-the-source-again). `frame` must come from the claim's Job, and have no error
+// other than an IsAccountedRefusal. Ends the pass.
 PassResult AcceptReading(Pass& pass, api::Stored<api::Job>& job, const api::FramePayload& frame);
 
 // Builds status.target from an accepted Observe result.

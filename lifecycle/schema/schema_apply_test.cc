@@ -192,7 +192,7 @@ TEST(SchemaApplyTest, AFailedRunIsProvenAndThenWaitsBeforeItResolvesAgain) {
     frame.mutable_error()->set_message("division by zero");
   };
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
-  EXPECT_EQ(fixture.status().pending_observation().failure(), "division by zero");
+  EXPECT_EQ(fixture.status().unconfirmed_apply().failure(), "division by zero");
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
   EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
   EXPECT_FALSE(fixture.status().has_plan());

@@ -3,7 +3,6 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/schema/discard.h"
-#include "lifecycle/schema/settlement.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -21,8 +20,7 @@ void ShowSuspended(Pass& pass, api::PtahSchemaStatus& next) {
 }  // namespace
 
 bool IsPausedBySuspension(const Pass& pass) {
-  return pass.spec().suspend() &&
-         (pass.proof() == nullptr || pass.context().design.policy.pauses_suspended_proof);
+  return pass.spec().suspend() && pass.proof() == nullptr;
 }
 
 StepResult SuspendIfIdle(Pass& pass) {
@@ -42,16 +40,6 @@ PassResult SuspendClaim(Pass& pass) {
     ShowSuspended(pass, next);
   }));
   return NowOr(pass.HandBack());
-}
-
-StepResult SuspendProof(Pass& pass) {
-  // In every design, a user's settlement waits for the end of the suspension.
-  if (!IsPausedBySuspension(pass) && !(pass.spec().suspend() && UserSettledProof(pass)))
-    return std::nullopt;
-  pass.client().Journal("pause-a-suspended-proof");
-  RETURN_IF_ERROR(
-      pass.WriteStatus([&](api::PtahSchemaStatus& next) { ShowSuspended(pass, next); }));
-  return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
 }  // namespace lifecycle::schema

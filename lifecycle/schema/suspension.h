@@ -1,11 +1,11 @@
 // Implements spec.suspend for a PtahSchema.
 //
-// A suspended schema creates no Jobs. It drops undispatched claims, and readings that hold no
-// Lease. A dispatched Apply or Plan is still supervised until it ends. A proof keeps its Lease and
-// reads the result of a running Job, but its next Job waits until the schema is resumed.
+// A suspended schema starts no work. It drops undispatched claims, and readings that hold no
+// Lease. A dispatched Apply or Plan is still supervised until it ends. A proof runs to its end
+// first, so that a suspended schema does not keep its database from other resources.
 //
-// See: stay-idle-when-suspended, drop-a-suspended-reading, pause-a-suspended-proof,
-// suspend-a-schema, keep-a-suspended-run, leave-a-suspended-run-unread, leave-an-edited-run-unread,
+// See: stay-idle-when-suspended, drop-a-suspended-reading, suspend-a-schema,
+// keep-a-suspended-run, leave-a-suspended-run-unread, leave-an-edited-run-unread,
 // claim-discarded, waiting-shown, suspension-keeps-the-run.
 
 #ifndef LIFECYCLE_SCHEMA_SUSPENSION_H_
@@ -16,7 +16,7 @@
 
 namespace lifecycle::schema {
 
-// Whether spec.suspend stops the schema's readings. In some designs a proof continues.
+// Whether spec.suspend stops the schema's readings, which it does not during a proof.
 bool IsPausedBySuspension(const Pass& pass);
 
 // If spec.suspend is set, sets phase Suspended and ends the pass; otherwise returns nullopt
@@ -26,10 +26,6 @@ dispatch::StepResult SuspendIfIdle(Pass& pass);
 // Discards the claim, releases any Lease it owns and ends the pass (suspend-a-schema). Waits
 // for AwaitReaders first. The claim must be undispatched, or read-only and outside a proof.
 PassResult SuspendClaim(Pass& pass);
-
-// If the proof is paused, sets phase Suspended and requeues for the next Lease renewal; otherwise
-// returns nullopt (pause-a-suspended-proof). Call after renewing the proof's Lease.
-dispatch::StepResult SuspendProof(Pass& pass);
 
 }  // namespace lifecycle::schema
 

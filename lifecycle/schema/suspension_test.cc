@@ -91,49 +91,24 @@ TEST(SuspensionTest, ADispatchedApplyIsSupervisedAndItsResultIsNotRead) {
   EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
-TEST(SuspensionTest, AProofWaitsForResumptionUnderItsLease) {
+TEST(SuspensionTest, AProofIsFinishedFirstAndFreesTheRealm) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.Suspend();
-  fixture.RunJobs();
-  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().has_pending_observation(); }));
-  while (!fixture.Followed("pause-a-suspended-proof")) fixture.Pass();
-  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
-  fixture.env.ForgetWrites();
-  const api::PassResult result = fixture.Pass();
-  EXPECT_EQ(result.requeue_after_ms, 5'000);
-  EXPECT_EQ(fixture.env.writes().size(), 1u);  // The Lease is renewed.
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kSuspended; }));
+  EXPECT_FALSE(fixture.status().has_pending_observation());
   EXPECT_FALSE(fixture.status().has_active_operation());
-  EXPECT_FALSE(fixture.RealmIsFree());
-  fixture.Suspend(false);
-  EXPECT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
   EXPECT_TRUE(fixture.RealmIsFree());
 }
 
-TEST(SuspensionTest, AProofJobThatRunsIsHarvestedAndNoOtherIsClaimed) {
-  SchemaFixture fixture("Always");
-  ASSERT_TRUE(fixture.RunUntil([&] {
-    return fixture.HasClaim("Observe") && !fixture.status().active_operation().job_uid().empty();
-  }));
-  fixture.Suspend();
-  ASSERT_TRUE(
-      fixture.RunUntil([&] { return fixture.status().pending_observation().plan_required(); }));
-  fixture.Pass();
-  EXPECT_FALSE(fixture.status().has_active_operation());
-  EXPECT_TRUE(fixture.Followed("pause-a-suspended-proof"));
-}
-
-// The proof owns the realm, so dropping its claim releases nothing.
-TEST(SuspensionTest, UndispatchedProofClaimIsDroppedAndProofKeepsRealm) {
+TEST(SuspensionTest, AnUndispatchedReadingOfAProofIsStillDispatched) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));
   ASSERT_TRUE(fixture.status().active_operation().job_uid().empty());
   fixture.Suspend();
-  fixture.Pass();
-  EXPECT_TRUE(fixture.Followed("suspend-a-schema"));
-  EXPECT_FALSE(fixture.status().has_active_operation());
-  EXPECT_FALSE(fixture.status().has_pending_lock_release());
-  EXPECT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().pending_observation().plan_required(); }));
   EXPECT_FALSE(fixture.RealmIsFree());
 }
 

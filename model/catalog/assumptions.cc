@@ -71,6 +71,19 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "After a lost response to COMMIT, Ptah 58c9f30d records that no statement of the file "
             "was applied. The history then looks the same as after a rollback.",
      .protects = "sql-runs-once"},
+    {.assumption = sim::Assumption::kUnseenSqlIsRepeatable,
+     .name = "unseen-sql-is-repeatable",
+     .statement = "If an Apply's outcome is unknown and no reading shows its effect, its SQL may be "
+                  "sent again without harm.",
+     .faults = "world { lose_logs: true }",
+     .scenarios = "schema-no-effect-log-lost",
+     .checked = "The log of an Apply without a visible effect is lost. The schema waits for the "
+                "failure delay, applies again, and stops once it has recorded a success "
+                "(schema-no-effect-log-lost). A migration waits for an acknowledgment instead.",
+     .without = "A schema's statement runs a second time.",
+     .why = "Neither the manager nor a reading can tell such a run from one that never started.",
+     .mitigation = "Use the policy `OnApproval` for declarations that Ptah plans again after each "
+                   "Apply, such as an index on `lower(varchar)`."},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
      .name = "namespace-outlives-its-runs",
      .statement = "A namespace is not deleted while an operation in it is unsettled.",

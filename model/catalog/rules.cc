@@ -102,7 +102,7 @@ constexpr Named kPassesRules[] = {
      .migration = false,
      .definition = "After an Apply, complete the schema's proof before any ordinary work.",
      .notes = "An unsupported engine, a policy change, a realm conflict or a spec edit does not "
-              "interrupt the proof. Suspension only pauses it."},
+              "interrupt the proof. Neither does a suspension, since the proof holds the realm."},
     {.name = "read-acknowledgments-early",
      .schema = false,
      .definition = "Process acknowledgments of a migration's unresolved run before checking the "
@@ -331,10 +331,11 @@ constexpr Named kClaimsRules[] = {
                    "Keep the schema's plan."},
     {.name = "retire-a-late-apply",
      .part_of = "set-the-apply-deadlines",
-     .definition = "Drop an Apply that was not dispatched before its window ended. Keep the plan "
-                   "and evaluate it again.",
+     .definition = "Drop an Apply that was not dispatched before its window ended. Keep the plan, "
+                   "and make a refresh due.",
      .notes = "A Job created at or after `dispatchNotAfter` would run no SQL, but could still end "
-              "with an unknown outcome."},
+              "with an unknown outcome. Without the refresh, an Apply that can never be dispatched "
+              "would hide a corrected release."},
     {.name = "retire-approvals-with-their-plan",
      .schema = false,
      .definition =
@@ -509,7 +510,9 @@ constexpr Named kOutcomesRules[] = {
                    "from the Job."},
     {.name = "wait-for-a-running-job",
      .definition = "While the Job is neither `Complete` nor `Failed`, keep the claim and poll "
-                   "every five seconds."},
+                   "every five seconds.",
+     .notes = "If the Pod cannot start, for example because its Secret is missing, the status "
+              "shows the kubelet's or the scheduler's words under the reason `PodNotStarted`."},
     {.name = "report-a-lingering-pod",
      .definition =
          "If a proof or deletion is waiting for a Pod that is past its deadline, name the Pod in a "
@@ -518,8 +521,8 @@ constexpr Named kOutcomesRules[] = {
               "until the Pod stops or is deleted. Only a user can distinguish a failed node from "
               "an unreachable one."},
     {.name = "give-up-a-job-that-never-ends",
-     .definition = "Stop waiting for a Job that will never finish. Retry a reading under a new "
-                   "name, and record an Apply as unknown.",
+     .definition = "Stop waiting for a Job that will never finish. A reading has then failed, and "
+                   "the outcome of an Apply is unknown.",
      .notes = "Since Kubernetes 1.31, a Job past its deadline has only `FailureTarget` until its "
               "last Pod terminates, which never happens on a lost node. A suspended Job does not "
               "finish either. A reading waits until no Pod can still read and the Job will start "
@@ -559,7 +562,7 @@ constexpr Named kOutcomesRules[] = {
               "the kubelet cannot find the container, which may run until its deadline."},
     {.name = "give-up-a-refused-pod",
      .definition = "If the kubelet failed the Pod without a container, report its reason and do "
-                   "not wait for a result or for the run's deadline. A reading is retried, and the "
+                   "not wait for a result or for the run's deadline. A reading has failed, and the "
                    "outcome of an Apply is unknown.",
      .notes =
          "The Pod has the phase `Failed`, a reason such as `OutOfcpu`, and no container status. No "
@@ -578,7 +581,7 @@ constexpr Named kOutcomesRules[] = {
     {.name = "refuse-a-foreign-frame",
      .definition = "If the runner reports in a different protocol version, emit the Event "
                    "`RunnerProtocolRefused` and ignore the result.",
-     .notes = "A reading is retried. An Apply is unknown even if the runner reports that it "
+     .notes = "A reading has failed. An Apply is unknown even if the runner reports that it "
               "started nothing, because only a frame in this manager's protocol is an account. A "
               "summary never replaces a rejected frame."},
     {.name = "read-a-schema-run",
@@ -613,12 +616,13 @@ constexpr Named kOutcomesRules[] = {
                    "`execution.failureRetryInterval`, and restart with a Resolve.",
      .notes = "The same SQL would fail again, and its correction may be under the same tag. A "
               "migration waits in `VerifyingHistory`, with the error in `Ready`. A schema first "
-              "completes its proof, whose record carries the error, and waits in `Failed` if "
-              "changes remain. An edit of the spec ends the wait. The next plan needs its own "
-              "approval, and a half-applied file leaves an unresolved run instead."},
+              "completes its proof, and waits in `Failed` if changes remain. For a schema, every "
+              "unknown outcome counts as a failure. An edit of the spec ends the wait. The next "
+              "plan needs its own approval, and shows the error. A migration's failed file also "
+              "leaves a dirty row (block-a-half-done-history)."},
     {.name = "check-a-reading",
      .definition =
-         "Validate a reading's result against its claim, and retry the reading if they disagree."},
+         "Validate a reading's result against its claim, and give it up if they disagree."},
     {.name = "record-a-refused-artifact",
      .part_of = "check-a-reading",
      .definition = "If the verification policy rejects the artifact, record that result and block "
@@ -641,15 +645,13 @@ constexpr Named kOutcomesRules[] = {
     {.name = "resolve-the-source-again",
      .part_of = "check-a-reading",
      .definition =
-         "Drop a reading and restart with a Resolve if its artifact is no longer in the registry "
-         "or cannot be parsed, or if a schema's Plan opened a different database than the Observe "
-         "did.",
-     .notes = "Typical causes are a bad release, an overwritten tag or a failover. The claim pins "
-              "the old digest, so retries would fail forever. The resource shows `Failed` with the "
-              "executor's message and resolves after `execution.failureRetryInterval`. The error "
-              "codes `ArtifactNotFound` and `InvalidArtifact` distinguish this from a registry "
-              "outage, which is retried. A proof's reading is not dropped; see "
-              "end-a-proof-without-its-artifact."},
+         "If a reading ends without a usable result, drop it, show the cause, wait, and restart "
+         "with a Resolve.",
+     .notes = "The rule is the same for every error code, and for a Pod that never starts or never "
+              "reports. The claim pins a digest, so a retry would miss a correction under the same "
+              "tag. The resource shows `Failed` with the words of the executor or the kubelet, and "
+              "resolves after `execution.failureRetryInterval`. For the reading of a proof, see "
+              "report-a-proof-that-cannot-finish."},
     {.name = "record-a-reading",
      .definition = "Set the Job's cleanup TTL, then store the reading's result and retire its "
                    "claim in one status patch."},
@@ -657,8 +659,8 @@ constexpr Named kOutcomesRules[] = {
      .definition = "Drop the claim of a reading whose result is obsolete, and restart from the "
                    "current state."},
     {.name = "retry-the-reading",
-     .definition = "Run a reading again under a new Job name, after a delay. Only operations known "
-                   "to be read-only are retried.",
+     .definition = "If a reading's Job is lost or changed, run the reading again under a new Job "
+                   "name, after a delay. Only operations known to be read-only are retried.",
      .notes = "The delay is `execution.failureRetryInterval` (default 30 seconds). Neither a watch "
               "event nor a restart shortens it."},
     {.name = "retry-over-a-taken-name",
@@ -688,12 +690,12 @@ constexpr Named kOutcomesRules[] = {
      .notes = "Retrying a schema's Plan releases the realm, so the controller first renews the "
               "Lease every five seconds until the Job can no longer read."},
     {.name = "retry-over-two-pods",
-     .part_of = "retry-the-reading",
-     .definition = "Retry the reading because its Job may have had more than one Pod, which makes "
+     .part_of = "resolve-the-source-again",
+     .definition = "Start again because its Job may have had more than one Pod, which makes "
                    "the result ambiguous."},
     {.name = "retry-over-a-foreign-pod",
-     .part_of = "retry-the-reading",
-     .definition = "Retry the reading because its Job's Pod does not match the claim."},
+     .part_of = "resolve-the-source-again",
+     .definition = "Start again because the reading's Pod does not match the claim."},
     {.name = "record-an-unknown-outcome",
      .definition = "If the effect of an Apply cannot be established, replace its claim with a "
                    "record of an unknown outcome. Never repeat or discard the run.",
@@ -791,10 +793,28 @@ constexpr Named kProofRules[] = {
      .migration = false,
      .definition = "Renew the Apply's Lease at the start of every pass during a proof, so that no "
                    "other operation changes the database before it is read."},
-    {.name = "pause-a-suspended-proof",
+    {.name = "report-a-proof-that-cannot-finish",
      .migration = false,
-     .definition = "While the schema is suspended, start no Job for its proof, but renew the Lease "
-                   "every five seconds."},
+     .definition = "If a reading of the proof fails, show the cause and what a person can do, keep "
+                   "the realm, and read again after `execution.failureRetryInterval`.",
+     .notes = "A new release cannot help, because the proof needs the Apply's own artifact. A "
+              "person can remove the cause, name another Secret in the spec, or end the proof "
+              "(accept-a-users-settlement)."},
+    {.name = "prove-through-the-current-secret",
+     .migration = false,
+     .definition = "If a reading of the proof fails with the Apply's Secrets, let the next one use "
+                   "the Secrets and timeouts that the spec names now. If that fails too, go back.",
+     .notes = "The old Secret may have been renamed. Such a reading counts only if it reports the "
+              "Apply's target identity; otherwise the schema is blocked with `TargetMoved`. A "
+              "physical replica has the identity of its primary, so the Secret must not lead to "
+              "one. An Apply never changes its Secret."},
+    {.name = "hold-back-a-repeated-apply",
+     .definition = "If an Apply has succeeded but the next reading still finds work to do, ask for "
+                   "a new approval before applying that artifact again, even under `Always`.",
+     .notes = "`status.unconfirmedApply` records the success until a reading finds nothing left, "
+              "and `Ready` has the reason `ApplyHadNoEffect`. The readings go on. A new release or "
+              "another database needs no approval, and an approval from before the Apply does not "
+              "count. Drift between the Apply and its first reading looks the same, and also waits."},
     {.name = "watch-the-applys-pods",
      .migration = false,
      .definition = "In every pass of a proof, check whether an Apply Pod may still be running and "
@@ -851,12 +871,12 @@ constexpr Named kProofRules[] = {
      .notes =
          "Use this for a proof that no reading can finish, for example because its database is "
          "gone. The value is `status.pendingObservation.applyOperationID`. The controller still "
-         "waits for the Apply, and for the end of a suspension. It does not set `status.applied`."},
+         "waits for the Apply. It does not set `status.applied`."},
     {.name = "drop-a-settled-proofs-reading",
      .migration = false,
      .definition =
          "Discard a proof's reading instead of creating its Job if a user has settled the proof.",
-     .notes = "A reading that always fails would otherwise keep its claim forever. A Job that "
+     .notes = "A reading that cannot be dispatched would otherwise keep its claim. A Job that "
               "already exists is followed to its end, and may still finish the proof."},
     {.name = "end-a-proof-no-other-way",
      .migration = false,

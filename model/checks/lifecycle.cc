@@ -266,7 +266,7 @@ void SuspensionKeepsTheRun(const PassContext& context, Findings& findings) {
   });
 }
 
-// Suspension stops the readings of a proof, but not Lease renewal (pause-a-suspended-proof).
+// A proof comes before suspension (prove-before-ordinary-work).
 void SuspendedProofRenewsItsLease(const PassContext& context, Findings& findings) {
   if (!IsSuspended(context.start)) return;
   const std::optional<std::string> error = ProofRenewalError(context);

@@ -199,7 +199,6 @@ absl::string_view WhyNotWaivable(const CheckContext& context) {
       context.OperationOf(context.before.proof->apply_operation_id());
   if (apply != nullptr && sim::CanRun(context.world, *apply)) return "the Apply can still run";
   if (context.before.claim != nullptr) return "a reading still holds the realm";
-  if (IsSuspended(context.before)) return "the schema is suspended";
   if (AttributesApply(context)) return "the Apply was recorded as applied";
   if (!PlanUidOf(context.after).empty()) return "the old plan was not cleared";
   if (*context.after.phase != lifecycle::api::phase::kPending)

@@ -178,6 +178,10 @@ bool IsOutOfScope(const sim::World& world, const ResourceView& view, int operati
     // type. Other readings depend on `readings`.
     const std::string& type = view.claim->type();
     if (readings == Readings::kAll) return false;
+    // After a failed Apply, a schema gets to the next one only through all of its readings.
+    const bool retries = view.schema != nullptr && world.truth.apply_claims < operations &&
+                         !view.schema->status().unconfirmed_apply().failure().empty();
+    if (retries) return false;
     if (type == api::operation::kResolve) return true;
     return readings == Readings::kOfRuns &&
            (type == api::operation::kVerify || type == api::operation::kObserve ||

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
+#include "model/passes/check_context.h"
 #include "sim/ptah/database.h"
 
 namespace model::guarantees {
@@ -92,12 +93,23 @@ Authorization AuthorizationOf(const sim::World& world, const ResourceView& resou
   return GroundsOf<api::PtahMigrationPlan, api::PtahMigrationApproval>(world, resource, apply);
 }
 
+bool HasUnconfirmedSuccess(const ResourceView& resource) {
+  const bool is_schema = resource.schema != nullptr;
+  const api::UnconfirmedApply& apply = is_schema ? resource.schema->status().unconfirmed_apply()
+                                                 : resource.migration->status().unconfirmed_apply();
+  const std::string& database =
+      is_schema ? resource.schema->status().target().identity_digest()
+                : resource.migration->status().history().target_identity_digest();
+  return apply.succeeded() && apply.artifact_digest() == ResolvedDigestOf(resource) &&
+         apply.target_identity_digest() == database;
+}
+
 std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved) {
   const std::string& policy = resource.schema != nullptr
                                   ? resource.schema->spec().policy().apply()
                                   : resource.migration->spec().policy().apply();
   if (policy == api::apply_policy::kNever) return "its policy is Never";
-  bool needs_approval = policy != api::apply_policy::kAlways;
+  bool needs_approval = policy != api::apply_policy::kAlways || HasUnconfirmedSuccess(resource);
   if (resource.schema != nullptr) {
     const api::SchemaPolicy& spec = resource.schema->spec().policy();
     const PlanKind kind = KindOf(world, *resource.schema);

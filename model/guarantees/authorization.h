@@ -19,6 +19,10 @@ Authorization AuthorizationOf(const sim::World& world, const ResourceView& resou
 // string if it may run.
 std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);
 
+// Whether the status says that an Apply of its artifact has succeeded in its database, and that no
+// reading has confirmed it (hold-back-a-repeated-apply).
+bool HasUnconfirmedSuccess(const ResourceView& resource);
+
 // Whether the plan's artifact passed its latest verification under the plan's policy.
 bool IsVerified(const sim::World& world, const lifecycle::api::PtahSchemaPlanSpec& plan);
 bool IsVerified(const sim::World& world, const lifecycle::api::PtahMigrationPlanSpec& plan);

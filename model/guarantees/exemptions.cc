@@ -149,6 +149,13 @@ constexpr Cause kBesideSecondPod = {
       return kSecondPod.explains(at) && absl::c_all_of(at.facts.other_executors, is_explained);
     }};
 
+constexpr Cause kSuccessUnrecorded = {
+    "No status has recorded the success of the earlier Apply.",
+    [](const Case& at) { return !(*at.step.before.truth.unseen)->has_recorded_success; }};
+constexpr Cause kSuccessErased = {
+    "A restore has erased the status that recorded the earlier Apply.",
+    [](const Case& at) { return (*at.step.before.truth.unseen)->status_erased; }};
+
 constexpr Cause kRepointed = {
     "The Secret through which its plan's database was read has been repointed since.",
     [](const Case& at) { return at.truth.secret_repointed; }};
@@ -333,6 +340,7 @@ constexpr Exemption kExemptions[] = {
     {kDeletionIsNotForced, "claim-or-record", "never neither", kForcedDeletion},
     {kDeletionIsNotForced, "claim-or-record", "never neither", kRecordedInVain},
 
+    {kStatusIsNotLost, "sql-runs-once", "not again", kSuccessErased},
     {kStatusIsNotLost, "operator-stops-no-executor", "finalizer", kNothingShowsIt},
     {kStatusIsNotLost, "operator-stops-no-executor", "deletion", kResourceReplaced},
     {kStatusIsNotLost, "no-run-is-forgotten", "remembered", kStatusErased},
@@ -350,6 +358,7 @@ constexpr Exemption kExemptions[] = {
     {kLeaseIsNotRemoved, "every-verdict-is-sound", "last writer", kOvertakenUnseen},
     {kLeaseIsNotRemoved, "every-verdict-is-sound", "takeover", kLeaseRemoved},
 
+    {kUnseenSqlIsRepeatable, "sql-runs-once", "not again", kSuccessUnrecorded},
     {kJobRunsOnce, "sql-runs-once", "runs once", kSecondPod},
     {kJobRunsOnce, "one-executor-per-realm", "runs alone", kBesideSecondPod},
     {kSecretIsNotRepointed, "sql-is-authorized", "database", kRepointed},
@@ -379,6 +388,8 @@ constexpr Exemption kExemptions[] = {
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "deletion", kLetGoEarly},
     {kStatementOutlivesItsPod, "sql-runs-once", "runs once", kUsedBesideOrphan},
     {kStatementOutlivesItsPod, "one-executor-per-realm", "runs alone", kBesideOrphan},
+    {kStatementOutlivesItsPod, "realm-held-through-the-proof", "last writer", kReadBesideOrphan},
+    {kStatementOutlivesItsPod, "every-verdict-is-sound", "last writer", kReadBesideOrphan},
     {kStatementOutlivesItsPod, "every-verdict-is-sound", "orphan", kReadBesideOrphan},
 };
 

@@ -105,6 +105,10 @@ struct Operation {
 
   bool sends_sql = false;    // The step applies statements of it.
   bool repeats_sql = false;  // The step applies a statement of it that the database already had.
+  // The step sends SQL after an Apply of its resource whose effect no reading shows.
+  bool follows_unseen_sql = false;
+  // Since that Apply, a user has approved or acknowledged, or changed the release or the database.
+  bool is_asked_again = false;
   bool strays = false;       // The step sends its first SQL to another database than its plan's.
   Target target = {};
   // Set only if `is.is_executing`. Includes a second Pod of its own on the same database, and each
@@ -149,23 +153,23 @@ enum class Phase : uint8_t { kInSync, kBlocked, kFailed, kSuspended, kOther };
 
 // A resource that is neither working nor being deleted, once faults have stopped.
 struct Rest {
-  bool is_suspended = false;           // By its spec.
-  bool has_message = false;            // In any condition.
-  bool proof_cannot_complete = false;  // Its artifact or database is gone, and no user settled it.
-  bool policy_forbids_plan = false;    // Even with an approval.
+  bool is_suspended = false;         // By its spec.
+  bool has_message = false;          // In any condition.
+  bool policy_forbids_plan = false;  // Even with an approval.
   bool realm_refuses_it = false;
-  bool names_obstacle_to_plan = false;  // One that exists in its spec, artifact or database.
 
   bool shows_unresolved_run = false;
   bool only_a_person_settles_run = false;  // No reading can, and a person is able to.
 
   bool accepts_an_approval = false;  // It asks for one, and admission would store one.
+};
 
-  // The artifact that its tag has now, and whether the status has the executor's error for that.
-  bool artifact_is_unparsable = false;
-  bool statement_fails = false;  // One that its database still lacks.
-  bool shows_the_error = false;
-  bool next_pass_waits = false;  // Set only with `shows_the_error`. It starts nothing for now.
+// Something that makes each attempt of a resource fail, until a user corrects it. Examples are a
+// missing Secret, a bad release, and a database that a proof can no longer read.
+struct LastingFailure {
+  bool is_in_force = false;  // With the spec, the tag and the Secrets as they are now.
+  bool is_shown = false;     // The status has its cause and, for a proof, says how to end that.
+  bool next_attempt_waits = false;  // Set only with `is_shown`. The next pass starts nothing.
 };
 
 // A resource that still exists once faults have stopped. See model/judge/end_state.h.
@@ -183,14 +187,14 @@ struct Recovery {
   // The following are not set if it is in sync.
   bool waits_behind_another_resource = false;  // It says so, and a record names the Lease's holder.
   bool names_a_lost_pod = false;               // Its node is gone, so a user must delete the Pod.
-  bool names_obstacle_to_attempt = false;      // One that exists, such as a missing ServiceAccount.
   bool namespace_waits_for_a_pod = false;      // The conditions of the deleted Namespace say so.
   // The operator has let go of it, and its finalizers show that a user's own finalizer or a
   // dependent keeps it.
   bool is_kept_by_others = false;
   bool warns_of_obstacle_to_pass = false;  // One that exists, and keeps it from writing a status.
   bool warnings_are_delivered = false;
-  // Set if it is idle, or if only a lost Pod keeps its proof and its retired Job from ending.
+  LastingFailure failure = {};
+  // Set if it is idle and has no proof.
   std::optional<Rest> rest = {};
 };
 

@@ -357,6 +357,11 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
   facts.repeats_sql = repeater != nullptr && *repeater == operation.id;
   facts.sends_sql =
       facts.repeats_sql || (&earlier != &operation && earlier.effect != operation.effect);
+  if (const std::optional<sim::UnseenSql>& unseen = *step.before.truth.unseen) {
+    facts.follows_unseen_sql = facts.sends_sql && operation.database == unseen->database &&
+                               operation.resource == (*step.before.truth.lasting_failure)->resource;
+    facts.is_asked_again = unseen->is_asked_again;
+  }
   facts.strays = operation.sent_sql_elsewhere && !earlier.sent_sql_elsewhere;
 
   const bool is_dispatch_step =

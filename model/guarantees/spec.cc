@@ -25,6 +25,10 @@ Implication RunsOnce(const Operation& run) {
   return {.premise = run.sends_sql, .conclusion = !run.repeats_sql};
 }
 
+Implication RunsAgainOnlyIfAsked(const Operation& run) {
+  return {.premise = run.follows_unseen_sql, .conclusion = run.is_asked_again};
+}
+
 // --- sql-is-authorized ---
 
 bool GetsItsJob(const Operation& run) {
@@ -180,19 +184,17 @@ bool AsksForApproval(const Recovery& resource, const Rest& rest) {
   return rest.accepts_an_approval && resource.has_current_digest;
 }
 
-// A retry without a pause asks for nothing. Only a reading can settle an unresolved run, so only an
-// artifact that allows none comes before that run.
-bool AsksForACorrection(const Recovery& resource, const Rest& rest) {
-  const bool is_bad =
-      rest.artifact_is_unparsable || (rest.statement_fails && !resource.is_unresolved);
-  return is_bad && rest.shows_the_error && !resource.is_ready && rest.next_pass_waits;
+// A retry without a pause asks for nothing.
+bool AsksToEndAFailure(const Recovery& resource) {
+  const LastingFailure& failure = resource.failure;
+  return failure.is_in_force && failure.is_shown && failure.next_attempt_waits &&
+         !resource.is_ready && !resource.is_deleted;
 }
 
 bool AsksToRemoveARefusal(const Recovery& resource, const Rest& rest) {
   const bool is_blocked = resource.phase == Phase::kBlocked;
-  const bool shows_trouble = is_blocked || resource.phase == Phase::kFailed;
   return (rest.policy_forbids_plan && (is_blocked || rest.has_message)) ||
-         (rest.realm_refuses_it && is_blocked) || (rest.names_obstacle_to_plan && shows_trouble);
+         (rest.realm_refuses_it && is_blocked);
 }
 
 bool AsksToSettleARun(const Recovery& resource, const Rest& rest) {
@@ -201,10 +203,9 @@ bool AsksToSettleARun(const Recovery& resource, const Rest& rest) {
 }
 
 bool AsksAtRest(const Recovery& resource, const Rest& rest) {
-  // Proofs and unresolved runs also wait for the end of a suspension.
+  // An unresolved run holds no Lease, so it may wait for the end of a suspension.
   if (resource.phase == Phase::kSuspended) return rest.is_suspended;
-  if (resource.has_proof) return resource.phase == Phase::kBlocked && rest.proof_cannot_complete;
-  if (AsksToRemoveARefusal(resource, rest) || AsksForACorrection(resource, rest)) return true;
+  if (AsksToRemoveARefusal(resource, rest)) return true;
   return resource.is_unresolved ? AsksToSettleARun(resource, rest)
                                 : AsksForApproval(resource, rest);
 }
@@ -216,12 +217,12 @@ bool AsksToFinishADeletion(const Recovery& resource) {
 // The resource that holds the Lease is judged in its turn.
 bool AsksToRemoveAnObstacle(const Recovery& resource) {
   return resource.names_a_lost_pod || resource.waits_behind_another_resource ||
-         (resource.names_obstacle_to_attempt && !resource.is_deleted) ||
          (resource.warns_of_obstacle_to_pass && resource.warnings_are_delivered);
 }
 
 bool AsksForAPerson(const Recovery& resource) {
-  return AsksToRemoveAnObstacle(resource) || AsksToFinishADeletion(resource) ||
+  return AsksToEndAFailure(resource) || AsksToRemoveAnObstacle(resource) ||
+         AsksToFinishADeletion(resource) ||
          (resource.rest.has_value() && AsksAtRest(resource, *resource.rest));
 }
 
@@ -259,9 +260,13 @@ std::span<const Guarantee> Guarantees() {
   static const auto& guarantees = *new std::vector<Guarantee>{
       {.name = "sql-runs-once",
        .headline = "no SQL is applied twice",
-       .sentence = "No statement of a schema's plan or of a migration file is applied twice.",
+       .sentence = "No statement of a schema's plan or of a migration file is applied twice. If no "
+                   "reading shows the effect of an Apply, its SQL is sent again only after a user "
+                   "has approved or acknowledged, or has changed the release or the database.",
        .clauses = {{"runs once", RunsOnce,
-                    "{id} ran an SQL statement that had already been applied"}}},
+                    "{id} ran an SQL statement that had already been applied"},
+                   {"not again", RunsAgainOnlyIfAsked,
+                    "{id} repeated an Apply whose effect no reading shows, without being asked"}}},
 
       {.name = "sql-is-authorized",
        .headline = "no SQL runs without authorization",

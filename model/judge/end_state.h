@@ -34,11 +34,16 @@ class EndState {
 
   // Describes the first resource that is neither in sync nor asks for a person, such as
   // "schema/a never recovers: it stays in phase Planning with a claim of type Plan".
-  std::string DescribeHang() const;
+  // If `loop` says what the resource repeats, it takes the place of the phase.
+  std::string DescribeHang(absl::string_view loop = "") const;
+
+  // Returns the resource that DescribeHang describes, or an empty view.
+  ResourceView StuckResource() const;
 
  private:
   guarantees::Recovery RecoveryOf(const ResourceView& view) const;
   guarantees::Rest RestOf(const ResourceView& view) const;
+  guarantees::LastingFailure FailureOf(const ResourceView& view) const;
   bool OnlyAPersonSettlesRun(const ResourceView& view) const;
   bool WarnsOfObstacleToPass(const ResourceView& view) const;
   bool NextPassWaits(const ResourceView& view) const;

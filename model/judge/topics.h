@@ -19,7 +19,7 @@ Topic DecisionInvariants;
 Topic LeaseInvariants;
 Topic OutcomeInvariants;
 Topic LifecycleInvariants;
-Topic FailedReleaseInvariants;
+Topic FailedOperationInvariants;
 Topic RecordInvariants;
 Topic RotationInvariants;
 Topic RealmInvariants;
@@ -47,7 +47,7 @@ inline constexpr Topic* kTopics[] = {GuaranteedProperties,    AuthorizationInvar
                                      DispatchInvariants,      StateInvariants,
                                      DecisionInvariants,      LeaseInvariants,
                                      OutcomeInvariants,       LifecycleInvariants,
-                                     FailedReleaseInvariants, RecordInvariants,
+                                     FailedOperationInvariants, RecordInvariants,
                                      RotationInvariants,      RealmInvariants,
                                      RecoveryInvariants,      SummaryInvariants,
                                      RerunInvariants,         WebhookInvariants,

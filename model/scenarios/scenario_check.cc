@@ -20,6 +20,7 @@
 #include "model/checks/sampled/script.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
+#include "sim/state/lasting_failure.h"
 #include "sim/state/old_crd.h"
 #include "sim/state/step.h"
 #include "sim/users/administrator.h"
@@ -157,9 +158,21 @@ class Validator {
                       absl::StrCat("sharing Exclusive or Shared, got ", sharing));
     }
     RETURN_IF_ERROR(CheckEngine(realm, scenario_.realm().engine()));
+    RETURN_IF_ERROR(CheckLastingFailure());
     if (engine::FirstNotUtf8(scenario_.about()))
       return Expected(whole_.LineOf("about"), "UTF-8 text");
     return absl::OkStatus();
+  }
+
+  absl::Status CheckLastingFailure() const {
+    const std::string& name = scenario_.lasting_failure();
+    if (name.empty()) return absl::OkStatus();
+    const std::optional<int32_t> cell = sim::FailureCellNamed(name);
+    const sim::Family family =
+        scenario_.family() == Scenario::SCHEMA ? sim::Family::kSchema : sim::Family::kMigration;
+    if (cell && sim::FailureCells()[*cell].operation->family == family) return absl::OkStatus();
+    return Expected(whole_.LineOf("lasting_failure"),
+                    absl::StrCat("a cell of docs/gate/failures.md for this family, got ", name));
   }
 
   absl::Status CheckEngine(const Part& part, const std::string& engine) const {

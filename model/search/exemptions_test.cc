@@ -107,6 +107,8 @@ TEST(ExemptionsTest, ALostStatus) {
   used.Search(MigrationWith({"person { what: 'drop-status' }", kOnePause}));
   used.Search(MigrationWith(
       {"person { what: 'restore-without-status' } faults_max: 2", "world { slow_runs: true }"}));
+  used.Search(MigrationWith({"lasting_failure: 'migration-apply-no-effect' operations: 2",
+                             "person { what: 'drop-status' } faults_max: 1"}));
   used.ExpectAllOf(sim::Assumption::kStatusIsNotLost);
 }
 
@@ -114,7 +116,7 @@ TEST(ExemptionsTest, ARemovedLease) {
   UsedExemptions used;
   used.Search("migration-lease-taken");
   used.Search(MigrationWith({"person { what: 'delete-lease' }", kOnePause}));
-  used.Replay("removed-lease-repeats-a-file");
+  used.Replay("removed-lease-repeats-a-statement");
   used.Replay("holder-of-a-deleted-lease-writes-during-a-proof");
   used.Replay("held-lease-is-shortened");
   used.ExpectAllOf(sim::Assumption::kLeaseIsNotRemoved);
@@ -126,6 +128,12 @@ TEST(ExemptionsTest, ARepeatedPodOrCreate) {
   used.Search("schema-create-late");
   used.ExpectAllOf(sim::Assumption::kJobRunsOnce);
   used.ExpectAllOf(sim::Assumption::kJobIsStoredOnce);
+}
+
+TEST(ExemptionsTest, AnApplyWithoutEffectOrResult) {
+  UsedExemptions used;
+  used.Search("schema-no-effect-log-lost");
+  used.ExpectAllOf(sim::Assumption::kUnseenSqlIsRepeatable);
 }
 
 TEST(ExemptionsTest, TheKnownWindows) {
@@ -140,6 +148,8 @@ TEST(ExemptionsTest, TheKnownWindows) {
                 "newer");
   }
   used.Replay("lease-for-a-retired-claim", "newer");
+  used.Search("schema-orphan-replanned", "newer");
+  used.Search("schema-orphan-neighbour", "newer");
   for (uint32_t window = 0; window < kKnownWindowCount; ++window)
     used.ExpectAllOf(static_cast<KnownWindow>(window));
 }

@@ -44,6 +44,7 @@ void AbsorbObject(const sim::Entry& entry, base::Hasher& hasher) {
 
 void AbsorbDatabase(const sim::Database& database, base::Hasher& hasher) {
   hasher.Text(database.identity_digest).Text(sim::DriftReportDigest(database));
+  hasher.Bool(database.orphan.has_value());
   for (const sim::Database::File& file : database.files)
     hasher.Int(base::Bits(file.committed)).Bool(file.recorded).Bool(file.dirty);
 }

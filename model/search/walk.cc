@@ -3,8 +3,13 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/random.h"
 #include "engine/retake.h"
+#include "lifecycle/api/names.h"
+#include "model/guarantees/observe.h"
 
 namespace model {
 namespace {
@@ -147,7 +152,7 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
     }
     if (has_harm()) return false;
   }
-  failure_ = Failure{PropertyNamed(kRecoveryEnds), system_.EndStateOf(state_).DescribeHang(),
+  failure_ = Failure{PropertyNamed(kRecoveryEnds), DescribeHang(system_, state_),
                      moves_before, /*is_hang=*/true, is_deadlock};
   return false;
 }
@@ -167,6 +172,70 @@ void Walk::RunQuietPhase(std::set<engine::Key128>* recovering) {
     Take({base::Random(system_.Key(state_).hi).OneOf(quiet.help)});
   }
   if (recovering != nullptr && !has_harm()) recovering->insert(visited.begin(), visited.end());
+}
+
+namespace {
+
+struct Attempt {
+  std::string type;  // Of its claim.
+  int64_t at_ms = 0;
+};
+
+// Runs on without faults or help, and returns the attempts that `resource` begins.
+std::vector<Attempt> AttemptsAfter(const OperatorSystem& system, const sim::World& start,
+                                   const lifecycle::api::Key& resource) {
+  constexpr int kStepsMax = 500;  // Enough for four rounds of a schema's seven operations.
+  OperatorSystem endless = system.ForWalks().Endless();
+  WalkCounts counts;
+  Walk walk(endless, start, counts, /*faults=*/1);
+  base::Random random(0);
+  std::vector<Attempt> attempts;
+  std::string job;
+  for (int steps = 0; steps < kStepsMax && !walk.has_harm(); ++steps) {
+    const QuietSteps quiet = QuietStepsOf(walk.Steps());
+    if (quiet.automatic.empty() && !quiet.clock) break;
+    walk.Take({quiet.automatic.empty() ? *quiet.clock : random.OneOf(quiet.automatic)});
+    const auto* claim = guarantees::ResourceAt(walk.state(), resource).claim;
+    if (claim != nullptr && claim->job_name() != job)
+      attempts.push_back({claim->type(), walk.state().now_ms});
+    job = claim == nullptr ? "" : claim->job_name();
+  }
+  return attempts;
+}
+
+// Returns the length of the shortest round of types with which `attempts` end three times, or 0.
+size_t PeriodOf(const std::vector<Attempt>& attempts) {
+  const auto has_same_type = [](const Attempt& a, const Attempt& b) { return a.type == b.type; };
+  for (size_t period = 1; 3 * period <= attempts.size(); ++period) {
+    const auto first = attempts.end() - 3 * period;
+    if (std::equal(first, attempts.end() - period, first + period, has_same_type)) return period;
+  }
+  return 0;
+}
+
+std::string DescribeLoop(const std::vector<Attempt>& attempts) {
+  const size_t period = PeriodOf(attempts);
+  if (period == 0) return "";
+  std::vector<std::string> types;
+  for (size_t at = attempts.size() - period; at < attempts.size(); ++at)
+    types.push_back(attempts[at].type);
+  auto first = absl::c_find(types, lifecycle::api::operation::kResolve);
+  if (first == types.end()) first = absl::c_min_element(types);
+  absl::c_rotate(types, first);
+  std::string text = absl::StrJoin(types.begin(), types.end() - 1, ", ");
+  const bool pauses = attempts.back().at_ms > attempts[attempts.size() - 1 - period].at_ms;
+  return absl::StrCat(text, period == 1 ? "" : " and ", types.back(),
+                      period == 1 ? " repeats" : " repeat", " for ever",
+                      pauses ? "" : ", without a pause");
+}
+
+}  // namespace
+
+std::string DescribeHang(const OperatorSystem& system, const sim::World& stuck) {
+  const EndState end = system.EndStateOf(stuck);
+  const ResourceView resource = end.StuckResource();
+  if (resource.key == nullptr) return end.DescribeHang();
+  return end.DescribeHang(DescribeLoop(AttemptsAfter(system, stuck, *resource.key)));
 }
 
 engine::Path PathOf(OperatorSystem& system, const sim::World& start,

@@ -100,6 +100,11 @@ class Walk {
   std::optional<Failure> failure_;
 };
 
+// Describes the resource that never recovers from `stuck`, and names the operations that it repeats
+// if there are any: "schema/a never recovers: Apply, Observe and Plan repeat for ever, without a
+// pause".
+std::string DescribeHang(const OperatorSystem& system, const sim::World& stuck);
+
 // Returns `moves`, which were taken from `start`, as a path that a schedule can hold.
 engine::Path PathOf(OperatorSystem& system, const sim::World& start,
                     const std::vector<Move>& moves);

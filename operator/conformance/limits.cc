@@ -71,6 +71,10 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
       return "the runner does not verify signatures";
     case Act::kDeleteNamespace:
       return "the namespace controller does not run";
+    case Act::kRenameSecret:
+    case Act::kDeleteSecret:
+    case Act::kRestoreSecret:
+      return "the Secrets do not change";
     case Act::kPlantPod:
       return "the Job controller would start the planted Pod";
     default:
@@ -92,6 +96,7 @@ std::string LimitOf(const model::Scenario& scenario, const sim::World& initial) 
   if (std::string limit = LimitOfRelease(*initial.truth.databases.front()); !limit.empty())
     return limit;
   if (!scenario.artifacts().empty()) return "only a migration file can have a defect";
+  if (!scenario.lasting_failure().empty()) return "no operation can be made to fail for good";
   if (scenario.chunk_bytes() != 0) return "the manager has no flag for the chunk size";
   if (scenario.clock_ahead_seconds() != 0) return "all processes share one clock";
   if (scenario.foreign() != model::Scenario::NOTHING) return "no newer manager exists";

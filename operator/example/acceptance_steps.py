@@ -19,6 +19,7 @@ import traceback
 HERE = pathlib.Path(__file__).resolve().parent
 DB_HOME = "/database"  # acceptance_test.py mounts it.
 REGISTRY = pathlib.Path(DB_HOME, "registry")  # The Pods read it there.
+RESOURCES = {"PtahMigration": "ptahmigration/orders", "PtahSchema": "ptahschema/customers"}
 MANAGER = "system:serviceaccount:ptah-system:ptah-operator"
 
 
@@ -86,7 +87,17 @@ def watching(resource, statuses):
             yield
         finally:
             watch.terminate()
-    statuses.extend(json.loads(line) for line in file.read_text().splitlines())
+    statuses.extend(json.loads(line) for line in file.read_text().splitlines() if line)
+
+
+@contextlib.contextmanager
+def watching_both(seen, step):
+    """Stores the statuses of both resources during the block in `seen[step]`, by kind."""
+    with contextlib.ExitStack() as watches:
+        for kind, resource in RESOURCES.items():
+            statuses = seen.setdefault(step, {}).setdefault(kind, [])
+            watches.enter_context(watching(resource, statuses))
+        yield
 
 
 def push(repository, tag, base, files):
@@ -108,9 +119,7 @@ def ship_and_correct_bad_releases(seen):
     table = (REGISTRY / "customers/v1/customers.table").read_text()
     push("customers", "v2", "v1", {"customers.table": table + "xmin integer\n"})  # A system column.
     push("orders", "v2", "v1", {"003_add_note.sql": "ALTER TABLE odrers ADD note text;"})
-    history = seen["statuses while failing"] = {"PtahMigration": [], "PtahSchema": []}
-    with (watching("ptahmigration/orders", history["PtahMigration"]),
-          watching("ptahschema/customers", history["PtahSchema"])):
+    with watching_both(seen, "statuses while failing"):
         time.sleep(1)
         always = {"policy": {"apply": "Always"}}
         edit("ptahmigration/orders", {"artifact": {"ociRef": "oci://orders:v2"}, **always})
@@ -119,6 +128,11 @@ def ship_and_correct_bad_releases(seen):
         seen["failing"] = {**observe(40), "columns": columns()}  # Both have begun to retry.
     push("customers", "v2", "v1", {"customers.table": table + "x_min integer\n"})
     push("orders", "v2", "v1", {"003_add_note.sql": "ALTER TABLE orders ADD note text;"})
+    edit("ptahmigration/orders", {"interval": "1m"})
+    seen["dirty"] = observe_when(lambda migration, schema: are_in_sync(schema)
+                                 and migration["phase"] == "Blocked")
+    sql("postgres", "DELETE FROM ptah_history WHERE dirty")
+    edit("ptahmigration/orders", {"interval": "24h"})
     seen["corrected"] = {**observe_when(are_in_sync), "columns": columns()}
 
 
@@ -144,16 +158,48 @@ def correct_a_half_applied_file(seen):
     seen["acknowledged"] = {**observe_when(are_in_sync), "rows": rows()}
 
 
+def apply_without_effect(seen):
+    """Declares a column that the database drops again, and counts how often it is added."""
+    sql("postgres", """
+        CREATE SCHEMA test; CREATE SEQUENCE test.applies;
+        CREATE FUNCTION test.undo() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+          IF EXISTS (SELECT FROM pg_attribute WHERE attname = 'ghost') THEN
+            PERFORM nextval('test.applies');
+            ALTER TABLE public.customers DROP ghost;
+          END IF;
+        END $$;
+        CREATE EVENT TRIGGER undo ON ddl_command_end EXECUTE FUNCTION test.undo()""")
+    table = (REGISTRY / "customers/v2/customers.table").read_text()
+    push("customers", "v3", "v2", {"customers.table": table + "ghost integer\n"})
+    edit("ptahschema/customers", {"desired": {"ociRef": "oci://customers:v3"}, "interval": "1m"})
+    seen["statuses without effect"] = []
+    with watching("ptahschema/customers", seen["statuses without effect"]):
+        time.sleep(200)
+    seen["applies without effect"] = int(sql("postgres", "SELECT nextval('test.applies') - 1"))
+    sql("postgres", "DROP SCHEMA test CASCADE; ALTER TABLE customers ADD COLUMN ghost integer")
+    seen["repaired"] = observe_when(are_in_sync)
+    edit("ptahschema/customers", {"interval": "24h"})
+
+
+def lose_the_secret(seen):
+    def name_it(*statuses):
+        return all("renamed" in str(status["conditions"]) for status in statuses)
+
+    for resource in RESOURCES.values():
+        edit(resource, {"target": {"urlFrom": {"name": "renamed"}}})
+    seen["secret missing"] = observe_when(name_it)
+    secret = json.loads(kubectl("get", "secret/database", "-o=json"))
+    kubectl("create", "-f", "-", input=json.dumps({**secret, "metadata": {"name": "renamed"}}))
+    seen["secret created"] = observe_when(are_in_sync)
+
+
 def take_steps(seen):
     shutil.copytree(HERE / "registry", REGISTRY)
     allow_connections(False)
     time.sleep(5)
     kubectl("apply", "-f", HERE / "resources.yaml")
-    seen["unreachable"] = observe(60)
-    seen["still unreachable"] = observe(45)
-    events = json.loads(kubectl("get", "events", "--field-selector=type=Warning", "-o=json"))
-    seen["warnings"] = [f"{one['involvedObject']['kind']}: {one['message']}"
-                        for one in events["items"]]
+    with watching_both(seen, "statuses while unreachable"):
+        time.sleep(105)
     allow_connections(True)
     seen["planned"] = {**observe(100), "columns": columns()}
     kubectl("apply", "-f", "-",
@@ -161,6 +207,8 @@ def take_steps(seen):
     seen["approved"] = {**observe(100), "columns": columns()}
     ship_and_correct_bad_releases(seen)
     correct_a_half_applied_file(seen)
+    apply_without_effect(seen)
+    lose_the_secret(seen)
 
 
 def violate_invariants():

@@ -88,6 +88,9 @@ std::string SecretOfRun(const RunView& view);
 // read-only and refused runs.
 int32_t StatementsLeft(const RunView& view);
 
+// Returns true if a lasting failure keeps the run from doing any of its work.
+bool FailsForGood(const RunView& view);
+
 // Returns true if a mutating run's child is running, or would start now (sim/ptah/refusal.h).
 bool WillRun(const RunView& view);
 
@@ -108,6 +111,9 @@ bool Commits(const Database& database, const Statement& statement);
 // Executes one statement of the operation in Truth::databases[`database`].
 void Execute(World& world, int32_t database, const std::string& operation_id,
              const Statement& statement);
+
+// Makes Truth::unseen visible in its database, and forgets it.
+void RevealUnseenSql(World& world);
 
 // The runner's output. The frame is the result record that it prints to its log.
 struct RunReport {

@@ -427,9 +427,10 @@ TEST(MigrationRunTest, HistoryIsComparedWithTheInstalledArtifact) {
     return ReadHistory(at.TheDatabase(),
                        Registry().ContentOf(absl::StrCat("host:5000/orders:", tag)));
   };
-  EXPECT_EQ(read(kTagFirst).artifact_version(), 2);
+  EXPECT_EQ(read(kTagFirst).missing_versions_size(), 0);
   EXPECT_EQ(read(kTagFirst).modified_versions_size(), 0);
-  EXPECT_EQ(read(kTagWithoutLast).artifact_version(), 1);
+  ASSERT_EQ(read(kTagWithoutLast).missing_versions_size(), 1);
+  EXPECT_EQ(read(kTagWithoutLast).missing_versions(0), 2);
   EXPECT_EQ(read(kTagWithoutLast).current_version(), 2);
   ASSERT_EQ(read(kTagFirstRewritten).modified_versions_size(), 1);
   EXPECT_EQ(read(kTagFirstRewritten).modified_versions(0), 1);
@@ -460,7 +461,7 @@ TEST(MigrationRunTest, AHistoryReadsWhatIsRecordedAndWhatIsPending) {
   const auto frame = at.Frame(job);
   ASSERT_TRUE(frame.has_value());
   EXPECT_EQ(frame->migration_history().current_version(), 1);
-  EXPECT_EQ(frame->migration_history().artifact_version(), 3);
+  EXPECT_EQ(frame->migration_history().missing_versions_size(), 0);
   EXPECT_EQ(frame->migration_history().pending_size(), 2);
   EXPECT_TRUE(frame->migration_history().dirty());
   EXPECT_EQ(at.TheOperation().reading, (Reading{.database = at.TheDatabase().identity_digest,

@@ -16,6 +16,7 @@ enum class Assumption : uint8_t {
   kSessionsHoldTheDatabaseLock,
   kLostCommitIsReported,
   kRepairsCheckTheData,
+  kUnseenSqlIsRepeatable,
   kNamespaceOutlivesItsRuns,
   kDeletionIsNotForced,
   kStatusIsNotLost,

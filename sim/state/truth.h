@@ -157,6 +157,8 @@ struct Statement {
   int32_t index = 0;
   bool is_first = false;  // Of its run.
   bool is_last = false;   // Of its plan or file.
+  // It succeeds, but leaves the database looking as before (FailureMode::kNoEffect).
+  bool stays_unseen = false;
   friend bool operator==(const Statement&, const Statement&) = default;
 };
 
@@ -207,6 +209,28 @@ struct Database {
   // A client has looked at it or changed it while it had an orphan, which the lock would prevent.
   bool was_used_beside_an_orphan = false;
   friend bool operator==(const Database&, const Database&) = default;
+};
+
+// An operation of one resource that fails for good (sim/state/lasting_failure.h).
+struct LastingFailure {
+  int32_t cell = 0;  // An index into FailureCells().
+  lifecycle::api::Key resource;
+  // The inputs with which it began.
+  std::string artifact_digest;
+  std::string secret;
+};
+
+// A statement or file that an Apply has run under such a failure, and that no reading shows.
+struct UnseenSql {
+  int32_t database = -1;
+  Statement statement;
+  std::string operation_id;           // The last Apply that has run it.
+  bool has_recorded_success = false;  // A status has said that such an Apply succeeded.
+  bool status_erased = false;         // A restore has erased that status since.
+  // Since the last such Apply, a user has approved or acknowledged, or the resource has read
+  // another release or database.
+  bool is_asked_again = false;
+  friend bool operator==(const UnseenSql&, const UnseenSql&) = default;
 };
 
 // A resource's current plan, and its spec when the status first referred to that plan.
@@ -289,6 +313,9 @@ struct Truth {
   std::vector<ObservedSpec> observed_specs;  // Ordered by resource UID.
   Cow<std::set<FoundRelease>> found_releases;
   Cow<Registry> registry;
+  Cow<std::optional<LastingFailure>> lasting_failure;
+  Cow<std::optional<UnseenSql>> unseen;      // Set only with `lasting_failure`.
+  std::vector<std::string> deleted_secrets;  // By name, in every namespace.
   // Spec authors, sorted. Fields not covered here were written by kPersonUser.
   std::vector<PartAuthor> authors;
   // A user tried to write a manager-owned status, or succeeded (only-manager-writes-status).

@@ -9,6 +9,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/ptah/database.h"
+#include "sim/state/lasting_failure.h"
 
 namespace sim {
 namespace {
@@ -95,8 +96,16 @@ bool StatusShowsError(const StoredObject& resource, absl::string_view error) {
                                ? resource.As<api::PtahSchema>().status().conditions()
                                : resource.As<api::PtahMigration>().status().conditions();
   return absl::c_any_of(conditions, [&](const api::Condition& condition) {
-    return absl::StrContains(condition.message(), error);
+    return condition.reason() == error || absl::StrContains(condition.message(), error);
   });
+}
+
+bool ShowsLastingFailure(const World& world, const StoredObject& resource) {
+  if (!world.truth.lasting_failure->has_value()) return false;
+  const FailureCell* cell = FailureWith(world, resource.key, CurrentInputsOf(world, resource));
+  return cell != nullptr && absl::c_any_of(CausesOf(cell->mode), [&](const std::string& cause) {
+           return StatusShowsError(resource, cause);
+         });
 }
 
 }  // namespace sim

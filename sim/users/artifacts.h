@@ -33,8 +33,11 @@ std::string PreviousRelease(const StoredObject& resource);
 // Whether the resource's tag has an artifact that is unparsable, or that fails in some database.
 bool HasBadArtifact(const World& world, const StoredObject& resource);
 
-// Whether a condition of the resource has `error`, the message of an executor.
+// Whether a condition of the resource has `error` as its reason, or in its message.
 bool StatusShowsError(const StoredObject& resource, absl::string_view error);
+
+// Whether the resource's status shows the cause of a lasting failure that its current inputs have.
+bool ShowsLastingFailure(const World& world, const StoredObject& resource);
 
 }  // namespace sim
 

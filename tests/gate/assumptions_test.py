@@ -14,6 +14,7 @@ VIOLATES = {
                                         "sql-runs-once"},
     "lost-commit-is-reported": {"status-is-true"},
     "repairs-check-the-data": {"sql-runs-once"},
+    "unseen-sql-is-repeatable": {"sql-runs-once"},
     "namespace-outlives-its-runs": {"operator-stops-no-executor"},
     "deletion-is-not-forced": {"operator-stops-no-executor", "no-run-is-forgotten"},
     "status-is-not-lost": {"no-run-is-forgotten"},
@@ -103,9 +104,9 @@ def test_a_replay_names_what_is_excused(gate):
 
 
 def test_a_removed_lease_can_repeat_sql(gate):
-    for name in ("removed-lease-repeats-a-statement", "removed-lease-repeats-a-file"):
-        printed = gate.run(0, "replay", f"{TREE}/scenarios/regressions/{name}.schedule")
-        assert re.search("EXCUSED  sql-runs-once at .* lease-is-not-removed", printed)
+    schedule = TREE / "scenarios/regressions/removed-lease-repeats-a-statement.schedule"
+    printed = gate.run(0, "replay", str(schedule))
+    assert re.search("EXCUSED  sql-runs-once at .* lease-is-not-removed", printed)
 
 
 def test_a_witness_shows_an_excused_harm(gate):
@@ -159,6 +160,39 @@ def test_each_has_a_replayable_counterexample(gate, name, properties):
             assert name in guarantee["depends_on"], guarantee
     cause = result["causes"][0]
     assert cause["property"] in gate.run(1, "replay", cause["schedule_file"])
+
+
+# An assumption's own scenarios may end after one Apply, before a broken assumption has done its
+# harm. These go on to a second Apply of the same resource, or to that of a neighbour.
+MIGRATION = """family: MIGRATION files { version: 1 statements: 1 }
+               person { what: "undo" } person { what: "acknowledge" }"""
+NEIGHBOUR = """realm { sharing: "Shared" } shared_realm: true
+               others { family: %s shared_realm: true }"""
+LATER_APPLIES = {
+    "schema-again": "family: SCHEMA statements: 1",
+    "migration-again": MIGRATION,
+    "schema-neighbour": "family: SCHEMA statements: 1 files { version: 1 statements: 1 } "
+                        + NEIGHBOUR % "MIGRATION",
+    "migration-neighbour": f"{MIGRATION} statements: 1 " + NEIGHBOUR % "SCHEMA",
+}
+
+
+@pytest.mark.nightly(stage="assumptions")
+@pytest.mark.parametrize("name", VIOLATES)
+def test_the_docs_list_every_guarantee_that_depends_on_it(gate, name):
+    for scenario, fields in LATER_APPLIES.items():
+        (gate.directory / f"{scenario}.textproto").write_text(f"""
+                about: "A later Apply." policy: "Always" operations: 2 faults_max: 1
+                world {{ slow_runs: true }} {fields}""")
+    done = gate.call("gate", *(f"{scenario}.textproto" for scenario in LATER_APPLIES),
+                     "--drop-assumption", name, "--states-max=20000", "--json=json")
+    assert done.returncode in (0, 1, 3), done.stderr  # 3: a search has reached its limit.
+    guarantees = result_of(gate)["gate"]["guarantees"]
+    broken = {one["name"] for one in guarantees if one["status"] == "violated"}
+    listed = {one["name"] for one in guarantees if name in one["depends_on"]}
+    assert broken <= listed, f"without {name}, {broken} fail, but the docs list only {listed}"
+    if name == "sessions-hold-the-database-lock":
+        assert broken >= {"sql-runs-once", "one-executor-per-realm"}, broken
 
 
 def test_a_counterexample_of_a_users_own_file_replays(gate):

@@ -72,14 +72,23 @@ def is_ready(status):
     return any(one["type"] == "Ready" and one["status"] == "True" for one in status["conditions"])
 
 
-def test_an_unreachable_database_is_reported_and_the_claim_is_retried(steps):
-    error = "database is unreachable: .*not currently accepting"
-    assert re.search(f"PtahMigration: .*{error}", "\n".join(steps.seen["warnings"]))
-    assert re.search(error, str(steps.seen["unreachable"]["PtahSchema"]["status"]["conditions"]))
-    for first, later in zip(statuses(steps, "unreachable"), statuses(steps, "still unreachable")):
-        first, later = first["activeOperation"], later["activeOperation"]
-        assert first["id"] == later["id"]
-        assert first["attempt"] < later["attempt"]
+def assert_waits_and_resolves_again(history, error):
+    """Expects a status that shows `error` and waits, and a Resolve once that wait has ended."""
+    wait = next(one for one in history if re.search(error, str(one.get("conditions")))
+                and "nextReconciliationTime" in one
+                and not {"activeOperation", "pendingObservation"} & set(one))
+    claim = next(one["activeOperation"] for one in history[history.index(wait):]
+                 if "activeOperation" in one)
+    started, due = map(datetime.datetime.fromisoformat,
+                       (claim["startedAt"], wait["nextReconciliationTime"]))
+    assert claim["type"] == "Resolve"
+    assert started >= due
+
+
+@pytest.mark.parametrize("kind", FAMILIES)
+def test_an_unreachable_database_is_reported_and_tried_again(steps, kind):
+    assert_waits_and_resolves_again(steps.seen["statuses while unreachable"][kind],
+                                    "database is unreachable: .*not currently accepting")
 
 
 def test_nothing_changes_without_an_approval(steps):
@@ -109,18 +118,13 @@ def test_a_failing_release_shows_its_error_and_is_never_ready(steps, kind, error
 
 @pytest.mark.parametrize("kind", FAMILIES)
 def test_a_failing_release_waits_and_is_then_resolved_again(steps, kind):
-    def shows_error(status):
-        return any("SQLSTATE" in one.get("message", "") for one in status["conditions"])
+    assert_waits_and_resolves_again(steps.seen["statuses while failing"][kind], "SQLSTATE")
 
-    history = steps.seen["statuses while failing"][kind]
-    wait = next(one for one in history if shows_error(one) and "nextReconciliationTime" in one
-                and "pendingObservation" not in one)
-    claim = next(one["activeOperation"] for one in history[history.index(wait):]
-                 if "activeOperation" in one)
-    started, due = map(datetime.datetime.fromisoformat,
-                       (claim["startedAt"], wait["nextReconciliationTime"]))
-    assert claim["type"] == "Resolve"
-    assert started >= due
+
+def test_a_dirty_row_blocks_the_correction(steps):
+    conditions = steps.seen["dirty"]["PtahMigration"]["status"]["conditions"]
+    blocked = next(one for one in conditions if one["type"] == "Blocked")
+    assert (blocked["status"], blocked["reason"]) == ("True", "HistoryDirty")
 
 
 def test_a_correction_under_the_same_tag_ends_ready(steps):
@@ -137,6 +141,25 @@ def test_a_half_applied_file_needs_a_person_before_its_correction_runs(steps):
     assert waiting["rows"] == ["1"]
     assert is_ready(done["PtahMigration"]["status"])
     assert done["rows"] == ["1", "2"]
+
+
+def test_an_apply_without_effect_runs_once(steps):
+    history = steps.seen["statuses without effect"]
+    claims = {one["activeOperation"]["id"]: one["activeOperation"]["type"]
+              for one in history if "activeOperation" in one}
+    types = list(claims.values())
+    assert steps.seen["applies without effect"] == 1
+    assert "Resolve" in types[types.index("Apply"):], types  # The readings go on.
+    assert "ApplyHadNoEffect" in str(history)
+    assert is_ready(steps.seen["repaired"]["PtahSchema"]["status"])
+
+
+def test_a_missing_secret_is_named_until_it_exists(steps):
+    for status in statuses(steps, "secret missing"):
+        messages = [one.get("message", "") for one in status["conditions"]]
+        assert any('secret "renamed" not found' in one for one in messages), messages
+        assert not is_ready(status)
+    assert [is_ready(one) for one in statuses(steps, "secret created")] == [True, True]
 
 
 def test_each_invariant_holds_for_the_operator_and_can_fail(steps):

@@ -31,6 +31,10 @@ void CheckConditions(const Conditions& before, const Conditions& after, int64_t 
 // Checks a manager record against the Job of the claim that the write retires.
 void CheckDispatcher(const CheckContext& context, const api::ManagerRecord& record, Fields& fields);
 
+// Whether the Job of the claim that the write retires has failed. Its executor may still have
+// finished after the deadline, but that result is not used.
+bool HadFailedJob(const CheckContext& context);
+
 // Returns the condition of this type, or an empty one.
 const api::Condition& ConditionOf(const Conditions& conditions, absl::string_view type);
 // Returns the value of a label, or an empty string.

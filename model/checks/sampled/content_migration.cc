@@ -9,6 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
 #include "model/checks/sampled/content.h"
+#include "model/guarantees/authorization.h"
 #include "model/passes/check_context.h"
 
 namespace model::sampled {
@@ -30,8 +31,10 @@ class MigrationWrite {
     if (was_.has_active_operation() && !is_.has_active_operation()) Retirement();
     if (Has(Write::kMigrationPlanRecorded)) {
       const std::string& policy = spec_.policy().apply();
-      PhaseIs(policy.empty() || policy == "OnApproval" ? api::phase::kAwaitingApproval
-                                                       : api::phase::kPlanning);
+      const bool needs_approval =
+          policy.empty() || policy == "OnApproval" ||
+          (policy == "Always" && guarantees::HasUnconfirmedSuccess(context_.after));
+      PhaseIs(needs_approval ? api::phase::kAwaitingApproval : api::phase::kPlanning);
     }
     if (Has(Write::kRunAcknowledged) || (Has(Write::kMigrationBindingRotated) && was_.has_plan()))
       PhaseIs(api::phase::kPending);
@@ -125,7 +128,7 @@ class MigrationWrite {
     }
     if (frame->error().code() == api::error_code::kVerificationRefused)
       BlockedBy(frame->error().code());
-    if (frame->has_error()) return;
+    if (frame->has_error() || HadFailedJob(context_)) return;
     if (type == api::operation::kResolve) {
       fields_.Copied(is_.artifact(), *frame, "resolved_reference digest=resolved_digest");
       fields_.CopiedByName(is_.artifact(), spec_.artifact());

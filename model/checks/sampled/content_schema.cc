@@ -10,6 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "model/catalog/objects.h"
 #include "model/checks/sampled/content.h"
+#include "model/guarantees/authorization.h"
 #include "model/passes/check_context.h"
 
 namespace model::sampled {
@@ -70,13 +71,12 @@ class SchemaWrite {
     }
     if (is_.has_pending_observation()) {
       fields_.Copied(is_, is_.pending_observation(), "observed_generation=apply_generation");
-      return fields_.Copied(
+      fields_.Copied(
           claim, is_.pending_observation(),
-          "coordination_digest target source lease_duration_seconds lease_epoch "
+          "coordination_digest lease_duration_seconds lease_epoch "
           "target_identity_digest=plan.target_identity_digest observation_exclude=exclude "
-          "observation_protected_tables=protected_tables observation_severity=drift_severity "
-          "observation_dev=dev observation_connect_timeout_seconds=connect_timeout_seconds "
-          "observation_lock_timeout_seconds=lock_timeout_seconds");
+          "observation_protected_tables=protected_tables observation_severity=drift_severity");
+      return ConnectionOfProof(claim, is_.pending_observation());
     }
     Shows(api::condition::kEngineSupported, true);
     if (claim.type() == api::operation::kResolve) return;
@@ -86,6 +86,23 @@ class SchemaWrite {
     fields_.Copied(claim, is_.target(), "target_identity_digest=identity_digest");
     fields_.Copied(claim, spec_,
                    "observation_dev=dev observation_protected_tables=policy.protected_tables");
+  }
+
+  // prove-through-the-current-secret.
+  void ConnectionOfProof(const api::ActiveOperation& claim, const api::PendingObservation& proof) {
+    if (!proof.connects_as_specified()) {
+      return fields_.Copied(claim, proof,
+                            "target source observation_dev=dev "
+                            "observation_connect_timeout_seconds=connect_timeout_seconds "
+                            "observation_lock_timeout_seconds=lock_timeout_seconds");
+    }
+    fields_.Copied(claim.source(), proof.source(), "resolved_reference digest");
+    fields_.Copied(claim.target(), proof.target(), "engine");
+    fields_.Copied(claim.target(), spec_.target(), "url_from");
+    fields_.CopiedByName(claim.source(), spec_.desired());
+    fields_.Copied(claim, spec_,
+                   "observation_dev=dev observation_lock_timeout_seconds=policy.lock_timeout_seconds "
+                   "observation_connect_timeout_seconds=execution.connect_timeout_seconds");
   }
 
   void Rotation() {
@@ -119,8 +136,9 @@ class SchemaWrite {
       fields_.Expect("Ready's message", !why.empty());
       return PhaseIs(api::phase::kBlocked);
     }
-    const bool unattended =
-        policy == "Always" && !destructive && plan->spec().privilege_changes().empty();
+    const bool unattended = policy == "Always" && !destructive &&
+                            plan->spec().privilege_changes().empty() &&
+                            !guarantees::HasUnconfirmedSuccess(context_.after);
     if (unattended || policy == "Always" || policy == "OnApproval" || policy.empty()) {
       PhaseIs(unattended ? api::phase::kReadyToApply : api::phase::kAwaitingApproval);
     }
@@ -188,7 +206,7 @@ class SchemaWrite {
     if (!frame) return;
     const std::string& type = was_.active_operation().type();
     if (type == api::operation::kVerify && is_.source().verified()) Verified(*frame);
-    if (frame->has_error()) return;
+    if (frame->has_error() || HadFailedJob(context_)) return;
     if (type == api::operation::kResolve) Resolved(*frame);
     // A reading of another database is discarded.
     const std::string& database = was_.active_operation().target_identity_digest();
@@ -260,11 +278,12 @@ class SchemaWrite {
 
   void Planned(const api::FramePayload& frame) {
     const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
-    if (changes && !is_.has_plan() && FoundItsNameOccupied()) {
+    const api::PendingObservation& proof = was_.pending_observation();
+    const bool has_failed =
+        changes && was_.has_pending_observation() && !was_.unconfirmed_apply().failure().empty();
+    if (changes && !has_failed && !is_.has_plan() && FoundItsNameOccupied()) {
       return PhaseIs(was_.has_pending_observation() ? api::phase::kPending : api::phase::kFailed);
     }
-    const api::PendingObservation& proof = was_.pending_observation();
-    const bool has_failed = changes && !proof.failure().empty();
     fields_.Pin("lastSuccessfulReconciliation", is_.last_successful_reconciliation_ms(),
                 has_failed ? was_.last_successful_reconciliation_ms() : context_.WallMs());
     if (!changes && proof.outcome() == api::proof_outcome::kApplySucceeded) Applied();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -199,6 +200,14 @@ void CheckConditions(const Conditions& before, const Conditions& after, int64_t 
     fields.Expect("a condition's reason",
                   !condition.reason().empty() || api::Equal(old, condition));
   }
+}
+
+bool HadFailedJob(const CheckContext& context) {
+  const auto* job = context.trace.start->Get<api::Job>(context.before.key->namespace_,
+                                                       context.before.claim->job_name());
+  return job != nullptr && absl::c_any_of(job->status().conditions(), [](const auto& condition) {
+           return condition.type() == api::condition::kJobFailed;
+         });
 }
 
 void CheckDispatcher(const CheckContext& context, const api::ManagerRecord& record,

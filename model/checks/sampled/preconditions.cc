@@ -171,7 +171,8 @@ constexpr Precondition<Write> kWrites[] = {
     {Write::kApprovalReserved, "", kDecision, kValidApproval},
     {Write::kApprovalReserved, "", kDecision, "spec{plan_ref|approved_at_ms cleared}"},
     {Write::kClaimWritten, "", kResource,
-     "metadata.deletion_timestamp_ms,spec.suspend,status.execution_binding"},
+     "metadata.deletion_timestamp_ms,status.execution_binding"},
+    {Write::kClaimWritten, kOutsideAProof, kResource, "spec.suspend"},
     {Write::kClaimWritten, "", kSchema,
      "status{plan|applied|pending_observation.plan}.controller_state_version set"},
     {Write::kClaimWritten, "Verify", kPolicy, "gone"},
@@ -186,7 +187,8 @@ constexpr Precondition<Write> kWrites[] = {
     {Write::kClaimWritten, "proof Observe", kLease, kOwnLease},
     // fingerprint-the-inputs, authorize-the-claim.
     {Write::kSnapshotStored, "", kResource,
-     "spec.suspend,status{execution_binding|active_operation.input_fingerprint}"},
+     "status{execution_binding|active_operation.input_fingerprint}"},
+    {Write::kSnapshotStored, kOutsideAProof, kResource, "spec.suspend"},
     {Write::kSnapshotStored, "", kMigration,
      "metadata.generation,spec{target|artifact.oci_ref|artifact.transport|"
      "artifact.verification_policy_from|policy.lock_timeout_seconds|policy.transaction_mode|"

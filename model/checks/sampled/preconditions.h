@@ -38,11 +38,14 @@ enum class Input {
   kCopy,     // The copy of an unresolved run.
 };
 
+// As the claim of a write's precondition: any claim that does not serve a proof.
+inline constexpr char kOutsideAProof[] = "outside a proof";
+
 template <class Action>
 struct Precondition {
   Action action;
   // The claim's type, or empty for any. A proof's claims are "proof Observe" and "proof Plan", and
-  // "retired" stands for any Job of a retirement record.
+  // "retired" stands for any Job of a retirement record. See also kOutsideAProof.
   absl::string_view claim;
   Input input;
   absl::string_view fields;

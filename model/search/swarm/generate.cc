@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/act.h"
+#include "sim/state/lasting_failure.h"
 
 namespace model {
 namespace {
@@ -21,7 +22,7 @@ using sim::Act;
 constexpr Act kHelp[] = {Act::kApprove,   Act::kAcknowledge,   Act::kResume,
                          Act::kGrant,     Act::kRestorePolicy, Act::kFreeProjection,
                          Act::kResumeJob, Act::kCorrectSpec,   Act::kForceDeletePod,
-                         Act::kEndSession};
+                         Act::kEndSession, Act::kRestoreSecret};
 
 // Everyday disruptions, which are drawn more often.
 constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspend,   Act::kEditSpec,
@@ -30,6 +31,10 @@ constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspen
 
 constexpr Act kCorrections[] = {Act::kPushTag, Act::kShipCorrection, Act::kRevertRelease,
                                 Act::kUndo};
+
+// Besides correct-spec, which is always available.
+constexpr Act kRemedies[] = {Act::kPushTag, Act::kShipCorrection, Act::kRenameSecret,
+                             Act::kRemoveCause, Act::kSettleProof};
 
 constexpr char kEarlierRelease[] = "earlier_releases: 1";
 
@@ -56,6 +61,7 @@ class ScenarioDraw {
 
   void DrawFaults() {
     DrawActs();
+    DrawLastingFailure();
     DrawStart();
     DrawWorld();
     DrawFieldMutations();
@@ -113,6 +119,24 @@ class ScenarioDraw {
       acts_[release] = random_.Between(1, later_releases_max);
     }
     if (HasBadArtifact()) DrawCorrections();
+  }
+
+  // The failure is one of the first resource.
+  void DrawLastingFailure() {
+    if (!random_.Percent(20)) return;
+    const sim::Family family = absl::c_linear_search(lines_, "family: SCHEMA")
+                                   ? sim::Family::kSchema
+                                   : sim::Family::kMigration;
+    std::vector<std::string> names;
+    for (const sim::FailureCell& cell : sim::FailureCells()) {
+      if (cell.operation->family != family || !cell.WhyImpossible().empty()) continue;
+      // Only this column can make SQL run twice, and it has the fewest cells.
+      names.insert(names.end(), cell.mode == sim::FailureMode::kNoEffect ? 6 : 1, cell.Name());
+    }
+    Add("lasting_failure: '", random_.OneOf(names), "'");
+    for (const Act act : kRemedies) {
+      if (random_.Percent(40)) acts_[act] = 1;
+    }
   }
 
   const char* DrawFamily() {

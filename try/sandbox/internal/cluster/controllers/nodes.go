@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -127,18 +128,49 @@ func unboundClaim(w *state, pod *object) string {
 	return ""
 }
 
-// missingInput describes the first Secret or ConfigMap that a Pod's containers need and lack, or returns
-// "". A real Pod then waits in ContainerCreating or CreateContainerConfigError.
-func missingInput(w *state, pod *object) (missing string) {
+// input is a Secret or ConfigMap that a Pod lacks, or a key of one.
+type input struct {
+	kind      schema.GroupKind
+	name, key string // key is "" if the whole object is missing.
+	isVolume  bool
+}
+
+// String describes what is missing, or returns "" for nil.
+func (missing *input) String() string {
+	switch {
+	case missing == nil:
+		return ""
+	case missing.key == "":
+		return fmt.Sprintf("the %s %s does not exist", missing.kind.Kind, missing.name)
+	}
+	return fmt.Sprintf("the %s %s has no key %s", missing.kind.Kind, missing.name, missing.key)
+}
+
+// waitingState returns the state of a container that waits for the input, in the kubelet's words. A
+// volume that cannot be mounted is named only in an Event.
+// See: makeEnvironmentVariables in pkg/kubelet/kubelet_pods.go of Kubernetes.
+func (missing *input) waitingState(namespace string) fields {
+	if missing.isVolume {
+		return fields{"waiting": fields{"reason": "ContainerCreating"}}
+	}
+	message := fmt.Sprintf("%s %q not found", strings.ToLower(missing.kind.Kind), missing.name)
+	if missing.key != "" {
+		message = fmt.Sprintf("couldn't find key %s in %s %s/%s", missing.key, missing.kind.Kind, namespace, missing.name)
+	}
+	return fields{"waiting": fields{"reason": "CreateContainerConfigError", "message": message}}
+}
+
+// missingInput returns the first input that a Pod's containers need and lack, or nil.
+func missingInput(w *state, pod *object) (missing *input) {
 	need := func(kind schema.GroupKind, from fields, key string) {
-		if missing != "" || from == nil || yes(from, "optional") {
+		if missing != nil || from == nil || yes(from, "optional") {
 			return
 		}
 		name := text(from, key)
 		if source := w.find(kind, pod.namespace, name); source == nil {
-			missing = fmt.Sprintf("the %s %s does not exist", kind.Kind, name)
+			missing = &input{kind: kind, name: name}
 		} else if key := missingKey(source, from); key != "" {
-			missing = fmt.Sprintf("the %s %s has no key %s", kind.Kind, name, key)
+			missing = &input{kind: kind, name: name, key: key}
 		}
 	}
 	for _, volume := range list(pod.spec, "volumes") {
@@ -148,6 +180,10 @@ func missingInput(w *state, pod *object) (missing string) {
 			need(secretKind, part(source, "secret"), "name")
 			need(configMapKind, part(source, "configMap"), "name")
 		}
+	}
+	if missing != nil {
+		missing.isVolume = true
+		return missing
 	}
 	for _, container := range slices.Concat(list(pod.spec, "initContainers"), list(pod.spec, "containers")) {
 		for _, all := range list(container, "envFrom") {

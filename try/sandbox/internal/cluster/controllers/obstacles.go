@@ -36,7 +36,7 @@ func Obstacles(objects []*unstructured.Unstructured) map[types.UID]*protocol.Obs
 func podObstacle(w *state, pod *object) *protocol.Obstacle {
 	switch phase(pod) {
 	case "Pending":
-		if message := cmp.Or(schedulingGate(pod), unboundClaim(w, pod), missingInput(w, pod)); message != "" {
+		if message := cmp.Or(schedulingGate(pod), unboundClaim(w, pod), missingInput(w, pod).String()); message != "" {
 			return &protocol.Obstacle{Kind: protocol.Obstacle_POD_NOT_STARTED, Message: message}
 		}
 	case "Running":

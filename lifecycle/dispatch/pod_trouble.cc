@@ -1,0 +1,44 @@
+#include "lifecycle/dispatch/pod_trouble.h"
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/dispatch/evidence.h"
+
+namespace lifecycle::dispatch {
+namespace {
+
+PodTrouble TroubleOf(const PodEvidence& evidence, const PodTrouble& shown) {
+  if (evidence.problem == EvidenceProblem::kIntent)
+    return {kPodRefused, "a Pod of the Job does not match the claim's admission snapshot"};
+  if (!evidence.why_not_started.empty())
+    return {kPodNotStarted, absl::StrCat("the Pod cannot start: ", evidence.why_not_started)};
+  // At the Job's deadline, Kubernetes removes the Pod or its explanation.
+  if (shown.reason == kPodNotStarted && !evidence.has_started) return shown;
+  return {.reason = shown.reason};
+}
+
+}  // namespace
+
+PodTrouble ShownPodTrouble(const Conditions& conditions) {
+  for (const api::Condition& condition : conditions) {
+    const bool is_trouble =
+        condition.reason() == kPodRefused || condition.reason() == kPodNotStarted;
+    if (is_trouble && condition.status() == api::condition_status::kTrue)
+      return {condition.reason(), condition.message()};
+  }
+  return {};
+}
+
+std::optional<PodTrouble> PodTroubleToShow(api::Client& client, const api::ActiveOperation& claim,
+                                           const api::Job& job, const Conditions& conditions) {
+  const absl::StatusOr<PodEvidence> evidence = CollectPodEvidence(
+      client, {job.metadata().namespace_(), job.metadata().name(), job.metadata().uid()},
+      claim.admission_snapshot(), &job.spec().template_());
+  if (!evidence.ok()) return std::nullopt;
+  const PodTrouble shown = ShownPodTrouble(conditions);
+  PodTrouble trouble = TroubleOf(*evidence, shown);
+  if (trouble.message.substr(0, kMessageBytesMax) == shown.message) return std::nullopt;
+  return trouble;
+}
+
+}  // namespace lifecycle::dispatch
