@@ -36,6 +36,9 @@ struct PathEntry {
   CrashPoint crash_point;
   // The resulting state; {} if it was not recorded or the step had no successor.
   Key128 key;
+
+  // Whether the step has a choice or a crash. A step may also be a fault as a whole.
+  bool HasFaults() const { return !choices.empty() || crash_point.ordinal != 0; }
   friend bool operator==(const PathEntry&, const PathEntry&) = default;
 };
 

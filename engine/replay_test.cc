@@ -68,7 +68,6 @@ TEST(ReplayTest, ReproducesEveryExploredPath) {
     const Path path = explorer.PathTo(node);
     const auto replayed = Replay(graph, path);
     EXPECT_FALSE(replayed.divergence.has_value());
-    EXPECT_FALSE(replayed.first_other_key.has_value());
     EXPECT_EQ(replayed.path(), path);
     ASSERT_NE(replayed.last(), nullptr);
     EXPECT_EQ(graph.Key(*replayed.last()), explorer.nodes().KeyOf(node));
@@ -115,6 +114,36 @@ TEST(ReplayTest, FindsAChoiceAndACrashPointAfterAnExtraRequest) {
   EXPECT_EQ(*Replay(recorded, path).last(), "patch; patch fails; create; ");
   DrawnGraph changed = PassWith({"list", "patch", "patch", "create", "patch"});
   EXPECT_EQ(*Replay(changed, path).last(), "list; patch; patch fails; create; ");
+}
+
+// Returns the state to which each substitute for `saved` leads in a pass with these requests.
+std::vector<State> EndsOfSubstitutes(const PathEntry& saved, std::vector<std::string> requests) {
+  DrawnGraph graph = PassWith(std::move(requests));
+  std::vector<State> ends;
+  for (const PathEntry& entry : Substitutes(graph, State("start"), saved))
+    ends.push_back(*Replay(graph, {.entries = {entry}}).last());
+  return ends;
+}
+
+TEST(SubstitutesTest, AMissingFaultIsTriedEverywhere) {
+  EXPECT_EQ(EndsOfSubstitutes({"pass", {}, {1, "stop after gone"}, {}}, {"a", "b"}),
+            (std::vector<State>{"a; ", "a; b; "}));
+  EXPECT_EQ(EndsOfSubstitutes({"pass", {{0, "gone", 1, 2, "fails"}}, {}, {}}, {"a", "b"}),
+            (std::vector<State>{"a fails; b; ", "a; b fails; "}));
+}
+
+TEST(SubstitutesTest, AFaultThatFitsStaysAtItsLabel) {
+  const PathEntry saved = {"pass", {{0, "b", 1, 2, "fails"}}, {1, "stop after gone"}, {}};
+  EXPECT_EQ(EndsOfSubstitutes(saved, {"a", "b", "c"}),
+            (std::vector<State>{"a; b fails; ", "a; b fails; c; "}));
+  EXPECT_EQ(EndsOfSubstitutes({"pass", saved.choices, {}, {}}, {"b", "a", "b"}),
+            (std::vector<State>{"b fails; a; b; ", "b; a; b fails; "}));
+}
+
+TEST(SubstitutesTest, AFaultOfAnotherKindIsNoSubstitute) {
+  EXPECT_EQ(EndsOfSubstitutes({"pass", {{0, "a", 1, 2, "pauses"}}, {}, {}}, {"a"}),
+            std::vector<State>());
+  EXPECT_EQ(EndsOfSubstitutes({"pass", {}, {1, "stop after a"}, {}}, {}), std::vector<State>());
 }
 
 TEST(ReplayTest, StopsAtEntriesMax) {
@@ -169,7 +198,7 @@ TEST(ReplayTest, ListsEnabledStepsIfTheRecordedOneIsMissing) {
             "0: the path starts in initial state 5, of which there are 1 now");
 }
 
-TEST(ReplayTest, NotesTheFirstChangedKeyAndContinues) {
+TEST(ReplayTest, ContinuesAfterAChangedKey) {
   DrawnGraph before;
   before.Edge("a", "b").Edge("b", "c").Edge("c", "d");
   Explorer explorer(before, {});
@@ -181,7 +210,6 @@ TEST(ReplayTest, NotesTheFirstChangedKeyAndContinues) {
   after.Edge("c'", "d");
   const auto replayed = Replay(after, path);
   EXPECT_FALSE(replayed.divergence.has_value());
-  EXPECT_EQ(replayed.first_other_key, 1u);
   EXPECT_EQ(replayed.steps.size(), 3u);
 }
 

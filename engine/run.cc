@@ -16,6 +16,13 @@ std::string Distinct(const std::string& label, const std::vector<std::string>& t
 
 }  // namespace
 
+std::string WithoutRepetition(const std::string& label) {
+  const size_t open = label.rfind(" (");
+  const bool is_numbered = open != std::string::npos && label.back() == ')' &&
+                           label.find_first_not_of("0123456789", open + 2) == label.size() - 1;
+  return is_numbered ? label.substr(0, open) : label;
+}
+
 void Run::Start(const RunStart& start) {
   points_.clear();
   picks_ = start.picks;

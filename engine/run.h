@@ -46,6 +46,9 @@ struct Pick {
 };
 using Picks = std::vector<Pick>;
 
+// Returns "patch a" for "patch a (2)", which labels the second such choice point of a step.
+std::string WithoutRepetition(const std::string& label);
+
 struct ChoiceText {
   std::string label;    // The same for every option of the point.
   std::string meaning;  // Describes the picked option.

@@ -89,9 +89,7 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
   return regression;
 }
 
-}  // namespace
-
-std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result) {
+std::string OutcomeText(const engine::ScheduleFile& file, const model::ReplayResult& result) {
   const std::string claimed =
       result.claimed ? std::string(model::InfoOf(*result.claimed).name) : "every property";
   std::vector<absl::string_view> admitted, holes;
@@ -124,6 +122,24 @@ std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResu
   return absl::StrCat("violated: ", absl::StrJoin(violated, ", "));
 }
 
+size_t StepsWithFaults(const engine::Path& path) {
+  return absl::c_count_if(path.entries, [](const auto& entry) { return entry.HasFaults(); });
+}
+
+}  // namespace
+
+std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result) {
+  std::string text = OutcomeText(file, result);
+  if (!result.substitution) return text;
+  const auto [step, offered, was_gone] = *result.substitution;
+  const bool holds = result.outcome == model::ReplayResult::Outcome::kHolds;
+  return absl::StrCat(text, "; the saved fault of step ", step,
+                      was_gone ? " no longer fits" : " fits several places", ", so the replay ",
+                      holds
+                          ? absl::StrCat("has tried all faults of that kind there (", offered, ")")
+                          : "has tried other variants of that step, and shows one that fails");
+}
+
 std::string MessageOf(model::Property property, const engine::Timeline& timeline) {
   auto violations = timeline.violations();
   for (const engine::TimelineStep& step : timeline.steps()) violations.MergeFrom(step.violations());
@@ -145,7 +161,7 @@ const char* VerdictName(model::ReplayResult::Outcome outcome) {
   return reports::kDiverged;
 }
 
-absl::Status SaveRegression(const std::string& name, const std::string& from,
+absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile& from,
                             const model::LoadedScenario& scenario,
                             const model::ReplayResult& result) {
   if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
@@ -154,7 +170,7 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
   }
   const std::string file =
       absl::StrCat(base::Root(), "/", kRegressionDirectory, "/", name, kExtension);
-  const bool rerecords = base::IsSameFile(file, from);
+  const bool rerecords = base::IsSameFile(file, from.file);
   if (result.outcome == model::ReplayResult::Outcome::kViolated) {
     return absl::FailedPreconditionError("cannot save a regression that still violates a property");
   }
@@ -169,6 +185,14 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
     return absl::AlreadyExistsError(absl::StrCat(file, ": already exists"));
   }
   engine::Schedule schedule = result.recorded;
+  // One substitute would test less than all of them, which each replay of the saved fault tries.
+  if (const auto& substitution = result.substitution)
+    schedule.path.entries[substitution->step] = from.schedule.path.entries[substitution->step];
+  if (StepsWithFaults(schedule.path) < StepsWithFaults(from.schedule.path)) {
+    return absl::FailedPreconditionError(
+        "cannot save the regression, because a step with a fault could not be replayed; undo the "
+        "fix, and let the gate find a new schedule");
+  }
   const bool is_outside_checkout = std::filesystem::path(scenario.path).is_absolute();
   if (is_outside_checkout) {
     const std::string text = model::FormatScenario(*scenario.scenario);

@@ -24,11 +24,11 @@ std::string MessageOf(model::Property property, const engine::Timeline& timeline
 // Returns "holds", "violated" or "diverged".
 const char* VerdictName(model::ReplayResult::Outcome outcome);
 
-// Saves the replay of the file `from` as scenarios/regressions/NAME.schedule. If `from` is that
-// file, it is re-recorded, even if it diverged. A `scenario` from outside scenarios/ is stored in
-// the regression. Errors: InvalidArgument for a bad name; FailedPrecondition if the replay did not
-// pass; AlreadyExists if the name is taken; as base::WriteFile.
-absl::Status SaveRegression(const std::string& name, const std::string& from,
+// Saves the replay of `from` as scenarios/regressions/NAME.schedule, with the faults of `from`. If
+// `from` is that file, it is re-recorded, even if it diverged. A `scenario` from outside scenarios/
+// is stored in the regression. Errors: InvalidArgument for a bad name; FailedPrecondition if the
+// replay did not pass or has lost a fault; AlreadyExists if the name is taken; as base::WriteFile.
+absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile& from,
                             const model::LoadedScenario& scenario,
                             const model::ReplayResult& result);
 

@@ -114,7 +114,7 @@ int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
     for (const std::string& line : result.view) std::printf("  %s\n", line.c_str());
   }
   // The violation may be in an earlier step.
-  if (result.outcome == model::ReplayResult::Outcome::kViolated)
+  if (result.outcome == model::ReplayResult::Outcome::kViolated || result.substitution)
     std::printf("\n%s\n", Conclusion(file, result).c_str());
   return CodeOf(result);
 }
@@ -126,7 +126,6 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   if (!options.design.empty()) file.schedule.design = options.design;
   ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
   model::ReplayRequest request;
-  request.compares_states = options.design.empty();  // Another design stores other objects.
   if (options.step) {
     const size_t steps = file.schedule.path.entries.size();
     if (steps == 0) return base::UsageError(options.file, " has no steps");
@@ -151,7 +150,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   }
   const bool written = WriteReplayOutputs(options.outputs, file, result);
   if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(result), written);
-  RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, scenario, result));
+  RETURN_IF_ERROR(SaveRegression(options.save_regression, file, scenario, result));
   std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
   return base::FinalExitCode(base::kExitOk, written);
 }

@@ -550,13 +550,12 @@ std::pair<std::string, int> ReplayText(const std::string& name, const std::strin
 }
 
 TEST(ReplayTest, ReportsTheDivergingStep) {
-  const Lines good(*base::ReadFile(SavedSchedule()));
+  const Lines saved(*base::ReadFile(SavedSchedule()));
+  const Lines good(saved.With(saved.Of("design: "), "design: 'current'"));  // It has no violation.
   const size_t first = good.Of("step {");
   for (const auto& [step, why] : std::vector<std::pair<std::string, std::string>>{
            {"step { label: 'pass schema/zz of manager' }",
             "step \"pass schema/zz of manager\" is not enabled"},
-           {"step { label: 'pass schema/a of manager' crash { ordinal: 99 } }",
-            "the step has no crash point 99"},
            {"step { label: 'pass schema/a of manager' choice { point: 99 picked: 1 options: 2 } }",
             "choice point 99"}}) {
     const auto [message, code] = ReplayText("diverged.schedule", good.With(first, step));
@@ -586,24 +585,6 @@ TEST(ReplayTest, ReportsADifferentViolation) {
       good.With(good.Of("violates: "), "violates: 'release-only-when-owed: not what it shows'"));
   EXPECT_EQ(code, base::kExitFailed) << message;
   EXPECT_TRUE(absl::StartsWith(message, "violated: ")) << message;
-}
-
-TEST(ReplayTest, WarnsAboutChangedStates) {
-  const Lines good(*base::ReadFile(SavedSchedule()));
-  const size_t first = good.Of("step {");
-  std::string line = good.At(first);
-  const size_t key = line.find("key: ") + 6;
-  line[key] = line[key] == '0' ? '1' : '0';
-  const size_t memory = line.find("memory:") + 7;
-  line[memory] = line[memory] == '0' ? '1' : '0';
-  const std::string file = Temporary("key.schedule");
-  ASSERT_TRUE(base::WriteFile(file, good.With(first, line)).ok());
-  testing::internal::CaptureStderr();
-  Printed([&] { EXPECT_EQ(Replay({file}), base::kExitFailed); });
-  EXPECT_EQ(testing::internal::GetCapturedStderr(),
-            absl::StrCat("stopgap: ", file, ":", first,
-                         ": the schedule still applies, but entry 0 leads to another state than "
-                         "recorded, as it may after a change to the code: changed memory\n"));
 }
 
 }  // namespace

@@ -263,6 +263,34 @@ TEST(NewWriteTest, TheScheduleOfALostWriteFailsUntilTheBugIsFixed) {
   EXPECT_EQ(ReplaySchedule(Migration(), file, {})->outcome, ReplayResult::Outcome::kHolds);
 }
 
+// Declaring a write changes the label of its crash points.
+TEST(NewWriteTest, AScheduleWhoseCrashGotAnotherLabelFailsUntilTheBugIsFixed) {
+  const CheckResult result = CheckFeature(Feature::kReceiptOnce);
+  ASSERT_EQ(result.violations.size(), 1u) << ViolationsText(result);
+  engine::ScheduleFile file =
+      engine::ParseSchedule(engine::FormatSchedule(result.violations[0].schedule), "file").value();
+  file.schedule.path.entries.back().crash_point.label = "stop before another-name migration/a";
+  const ReplayResult unfixed = ReplaySchedule(Migration(), file, {}).value();
+  EXPECT_EQ(unfixed.outcome, ReplayResult::Outcome::kViolated);
+  EXPECT_TRUE(unfixed.substitution.has_value());
+  feature = Feature::kReceiptInEveryPass;
+  EXPECT_EQ(ReplaySchedule(Migration(), file, {})->outcome, ReplayResult::Outcome::kHolds);
+}
+
+TEST(NewWriteTest, AScheduleWhoseFailedRequestWasRenumberedStillFails) {
+  const CheckResult result = CheckFeature(Feature::kConditionOnce);
+  ASSERT_FALSE(result.violations.empty());
+  engine::ScheduleFile file =
+      engine::ParseSchedule(engine::FormatSchedule(result.violations[0].schedule), "file").value();
+  // The pass patches the status several times. Only a later conflict loses the condition.
+  engine::PathEntry& last = file.schedule.path.entries.back();
+  last = {last.step, {{0, "patch migration/a status", 1, 4, "conflict"}}, {}, {}};
+  const ReplayResult replayed = ReplaySchedule(Migration(), file, {}).value();
+  EXPECT_EQ(replayed.outcome, ReplayResult::Outcome::kViolated);
+  ASSERT_TRUE(replayed.substitution.has_value());
+  EXPECT_FALSE(replayed.substitution->was_gone);
+}
+
 TEST(NewWriteTest, AWriteThatOverwritesARecordIsAViolation) {
   ExpectViolation(
       CheckFeature(Feature::kOverwritesLastRun),

@@ -137,7 +137,6 @@ RC_GTEST_PROP(OperatorReplayTest, ARecordedRunReplaysToTheSameRun, ()) {
   const engine::Replayed<State> replayed =
       engine::Replay(pair.replaying.system, read->schedule.path);
   RC_ASSERT(!replayed.divergence);
-  RC_ASSERT(!replayed.first_other_key);
   RC_ASSERT(replayed.path() == run.path);
   std::vector<engine::PartDigests> parts;
   std::vector<std::string> events;

@@ -53,8 +53,16 @@ struct ReplayResult {
     kHolds,     // No property is violated, not even the recorded one.
     kDiverged,  // The code no longer follows the schedule, so the replay is inconclusive.
   };
+  // Other faults of the same kind were tried for the saved ones of a step; see engine::Substitutes.
+  // The result shows the first that violates a property, or else the first of all.
+  struct Substitution {
+    size_t step = 0;
+    size_t offered = 0;     // The number of substitutes.
+    bool was_gone = false;  // Otherwise the step has several places with the saved label.
+  };
   Outcome outcome = Outcome::kHolds;
-  std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario or state.
+  std::optional<Substitution> substitution;
+  std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario.
   engine::Timeline timeline;
   std::optional<engine::Divergence> divergence;  // The first entry that did not match.
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
@@ -72,7 +80,6 @@ struct ReplayRequest {
   // Add to each step the changed objects and the passes that would follow a restart after the step
   // or at each of its writes.
   bool detailed = false;
-  bool compares_states = true;  // Warn of the first state that differs from the recorded one.
   // Shared with other replays of the same design and options. If null, the replay has its own.
   std::shared_ptr<Caches> caches = nullptr;
 };

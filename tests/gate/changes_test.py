@@ -117,6 +117,35 @@ def test_a_schedule_replays_after_its_jobs_got_other_names(gate, name):
     assert "holds now" in gate.report(0, "replay renamed.schedule")
 
 
+def with_last_fault(name, old, new):
+    """Returns the text of a regression, with `old` replaced in its last step."""
+    head, step, last = (TREE / f"scenarios/regressions/{name}.schedule").read_text().rpartition(
+        "\nstep {")
+    assert old in last
+    return head + step + last.replace(old, new)
+
+
+def test_a_regression_keeps_a_fault_that_no_longer_fits(gate):
+    shutil.copytree(TREE / "scenarios", gate.directory / "scenarios")
+    (gate.directory / "moved.schedule").write_text(
+        with_last_fault("pods-unread-after-a-rebuild", '"list Pod"', '"list Gone"'))
+    done = gate.call("replay", "moved.schedule", "--save-regression", "moved", root=gate.directory)
+    assert (done.returncode, done.stderr) == (0, "")
+    assert "no longer fits, so the replay has tried all faults of that kind" in done.stdout
+    assert '"list Gone"' in (gate.directory / "scenarios/regressions/moved.schedule").read_text()
+
+
+def test_a_fault_without_a_substitute_is_never_dropped(gate):
+    shutil.copytree(TREE / "scenarios", gate.directory / "scenarios")
+    file = gate.directory / "scenarios/regressions/gone.schedule"
+    schedule = with_last_fault("pods-unread-after-a-rebuild", '"times out"', '"explodes"')
+    file.write_text(schedule)
+    assert "diverged at step" in gate.report(125, f"replay {file}", gate.directory)
+    error = gate.report(2, f"replay {file} --save-regression gone", gate.directory)
+    assert "a step with a fault could not be replayed" in error
+    assert file.read_text() == schedule
+
+
 def build_the_guides_versions(directory):
     """Returns the gate with the guide's bug, with its fix, with its declaration too, and with a
     counter in the place of the fix."""

@@ -22,7 +22,8 @@ TEST(RunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
     const engine::Path path =
         PathOf(walked->bench->system(), walked->bench->initial(), walked->moves);
     const auto replayed = engine::Replay(walked->bench->system(), path);
-    EXPECT_FALSE(replayed.divergence || replayed.first_other_key);
+    EXPECT_FALSE(replayed.divergence);
+    EXPECT_TRUE(replayed.path() == path) << "a step leads to another state";
     for (const engine::PathEntry& entry : path.entries) {
       for (const engine::Choice& choice : entry.choices)
         pauses.insert(choice.label.substr(0, choice.label.find(' ', 7)));
