@@ -16,20 +16,6 @@ uint64_t Mix(Key128 key) {
   return h ^ (h >> 33);
 }
 
-std::optional<uint64_t> ParseHex16(absl::string_view text) {
-  uint64_t value = 0;
-  for (char c : text) {
-    if (c >= '0' && c <= '9') {
-      value = value * 16 + static_cast<uint64_t>(c - '0');
-    } else if (c >= 'a' && c <= 'f') {
-      value = value * 16 + static_cast<uint64_t>(c - 'a' + 10);
-    } else {
-      return std::nullopt;
-    }
-  }
-  return value;
-}
-
 }  // namespace
 
 std::string KeyText(Key128 key) {
@@ -37,14 +23,6 @@ std::string KeyText(Key128 key) {
   std::snprintf(text, sizeof(text), "%016llx%016llx", static_cast<unsigned long long>(key.hi),
                 static_cast<unsigned long long>(key.lo));
   return text;
-}
-
-std::optional<Key128> ParseKey(absl::string_view text) {
-  if (text.size() != 32) return std::nullopt;
-  const auto hi = ParseHex16(text.substr(0, 16));
-  const auto lo = ParseHex16(text.substr(16));
-  if (!hi || !lo) return std::nullopt;
-  return Key128{*hi, *lo};
 }
 
 KeyIndex::KeyIndex() : slots_(64) {}

@@ -13,8 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
-
 namespace engine {
 
 // A hash of a state's content. Must not depend on addresses. {0, 0} means "no state".
@@ -24,9 +22,8 @@ struct Key128 {
   friend auto operator<=>(const Key128&, const Key128&) = default;
 };
 
-// Converts a key to and from 32 lower-case hex digits. ParseKey returns nullopt for other text.
+// Returns 32 lower-case hex digits.
 std::string KeyText(Key128 key);
-std::optional<Key128> ParseKey(absl::string_view text);
 
 // Numbers keys 0, 1, 2, ... in the order in which they are first seen. Open addressing over 8-byte
 // slots (a number and a tag of the key), so a probe for a new key rarely touches the keys

@@ -10,17 +10,9 @@
 namespace engine {
 namespace {
 
-TEST(KeyTextTest, IsThirtyTwoDigitsAndReadsBack) {
+TEST(KeyTextTest, IsThirtyTwoDigits) {
   const Key128 key{0x0123456789abcdef, 0xf};
   EXPECT_EQ(KeyText(key), "0123456789abcdef000000000000000f");
-  EXPECT_EQ(ParseKey(KeyText(key)), key);
-}
-
-TEST(KeyTextTest, RefusesOtherText) {
-  EXPECT_FALSE(ParseKey("").has_value());
-  EXPECT_FALSE(ParseKey("0123456789abcdef000000000000000").has_value());
-  EXPECT_FALSE(ParseKey("0123456789ABCDEF000000000000000f").has_value());
-  EXPECT_FALSE(ParseKey("0123456789abcdef00000000000000-f").has_value());
 }
 
 TEST(KeyIndexTest, NumbersKeysInTheOrderOfFirstSight) {

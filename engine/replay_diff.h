@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "engine/part.h"
 #include "engine/path.h"
 
 namespace engine::replay_diff {
@@ -21,9 +20,6 @@ std::optional<size_t> OnlyMatch(const std::vector<std::string>& labels, const st
 std::optional<std::string> ChoicesDiffer(const std::vector<Choice>& recorded,
                                          const std::vector<Choice>& made,
                                          const std::vector<uint32_t>& options);
-
-// Lists the state components that are changed, missing or extra compared with the recording.
-std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now);
 
 // Each returns the message for one divergence. In order: the initial state's index is not below
 // `count`; the step before `step` had no successor; `step` is not among the `enabled` labels; the

@@ -213,14 +213,6 @@ TEST(ReplayTest, ContinuesAfterAChangedKey) {
   EXPECT_EQ(replayed.steps.size(), 3u);
 }
 
-TEST(ReplayTest, ListsChangedStateComponents) {
-  const PartDigests recorded = {{"job", "1"}, {"lease", "2"}, {"memory", "3"}};
-  EXPECT_EQ(replay_diff::PartsDiffer(recorded, recorded), "no part differs");
-  EXPECT_EQ(replay_diff::PartsDiffer({}, recorded), "the schedule has no component hashes");
-  EXPECT_EQ(replay_diff::PartsDiffer(recorded, {{"job", "1"}, {"pod", "4"}, {"memory", "5"}}),
-            "missing lease, changed memory, extra pod");
-}
-
 TEST(ReplayDeathTest, RefusesASystemWithTwoStepsOfOneName) {
   DrawnGraph graph;
   graph.Edge("a", "b").Edge("a", "b");

@@ -9,7 +9,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "engine/schedule.pb.h"
 #include "engine/text_errors.h"
@@ -21,7 +20,7 @@ using google::protobuf::TextFormat;
 
 constexpr uint32_t kScheduleVersion = 2;
 
-ScheduleProto::Step StepToProto(const PathEntry& entry, const PartDigests& parts) {
+ScheduleProto::Step StepToProto(const PathEntry& entry) {
   ScheduleProto::Step step;
   step.set_label(entry.step);
   for (const Choice& choice : entry.choices) {
@@ -35,12 +34,6 @@ ScheduleProto::Step StepToProto(const PathEntry& entry, const PartDigests& parts
   if (entry.crash_point.ordinal != 0) {
     step.mutable_crash()->set_ordinal(entry.crash_point.ordinal);
     step.mutable_crash()->set_label(entry.crash_point.label);
-  }
-  if (entry.key == Key128{}) return step;
-  step.set_key(KeyText(entry.key));
-  for (const PartDigest& part : parts) {
-    absl::StrAppend(step.mutable_parts(), step.parts().empty() ? "" : " ", part.name, ":",
-                    part.digest);
   }
   return step;
 }
@@ -59,10 +52,7 @@ ScheduleProto ScheduleToProto(const Schedule& schedule) {
   }
   if (!schedule.violates.empty()) proto.set_violates(schedule.violates);
   proto.set_initial(schedule.path.initial);
-  for (size_t i = 0; i < schedule.path.entries.size(); ++i) {
-    *proto.add_step() = StepToProto(schedule.path.entries[i],
-                                    i < schedule.parts.size() ? schedule.parts[i] : PartDigests());
-  }
+  for (const PathEntry& entry : schedule.path.entries) *proto.add_step() = StepToProto(entry);
   proto.set_step_count(static_cast<uint32_t>(proto.step_size()));
   return proto;
 }
@@ -115,18 +105,6 @@ absl::Status ReadStep(const ScheduleProto::Step& step, size_t line, ScheduleFile
     return read.Expected(line, "a crash ordinal of at least 1");
   }
   entry.crash_point = {step.crash().ordinal(), step.crash().label()};
-  entry.key = ParseKey(step.key()).value_or(Key128{});
-  if ((step.has_key() || step.has_parts()) && entry.key == Key128{}) {
-    return read.Expected(line, "a nonzero key of 32 hex digits");
-  }
-  PartDigests& parts = read.schedule.parts.emplace_back();
-  for (const absl::string_view part : absl::StrSplit(step.parts(), ' ', absl::SkipEmpty())) {
-    const size_t colon = part.find(':');
-    if (colon == 0 || colon == part.npos || !IsHex(part.substr(colon + 1), 8)) {
-      return read.Expected(line, "parts as NAME:HASH with 8 hex digits each");
-    }
-    parts.push_back({std::string(part.substr(0, colon)), std::string(part.substr(colon + 1))});
-  }
   return absl::OkStatus();
 }
 

@@ -14,7 +14,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/part.h"
 #include "engine/path.h"
 
 namespace engine {
@@ -25,9 +24,7 @@ struct Schedule {
   std::string design;
   std::vector<std::pair<std::string, std::string>> options;  // Names and values, in file order.
   std::string violates;  // The violation it reproduces; empty if none.
-  Path path;
-  // Component hashes of the state after each entry. May be empty.
-  std::vector<PartDigests> parts = {};
+  Path path;             // A file does not have its keys.
   // The text of the scenario, if it has no file.
   std::vector<std::string> scenario_lines = {};
   friend bool operator==(const Schedule&, const Schedule&) = default;

@@ -29,12 +29,11 @@ Schedule Example() {
                     .violates = "all-before-the-mark: two Jobs of one operation",
                     .path = {}};
   schedule.path.entries = {
-      {"pass schema/a", {{3, "create job/a", 2, 4, "response lost, stored"}}, {}, {0, 0x2a}},
-      {"clock +5s", {}, {}, {1, 1}},
-      {"pass schema/a", {}, {2, "stop after dispatch-mark schema/a"}, {2, 2}},
+      {"pass schema/a", {{3, "create job/a", 2, 4, "response lost, stored"}}, {}, {}},
+      {"clock +5s", {}, {}, {}},
+      {"pass schema/a", {}, {2, "stop after dispatch-mark schema/a"}, {}},
       {"a | b = c", {{0, "x=y", 1, 2, "(z)"}, {1, "", 1, 3, ""}}, {}, {}},
   };
-  schedule.parts = {{}, {}, {{"migration-plan", "0123abcd"}, {"memory", "00000000"}}, {}};
   return schedule;
 }
 
@@ -49,11 +48,10 @@ const char kExampleText[] =
     "violates: \"all-before-the-mark: two Jobs of one operation\"\n"
     "initial: 0\n"
     "step { label: \"pass schema/a\" choice { point: 3 label: \"create job/a\" picked: 2 options: "
-    "4 meaning: \"response lost, stored\" } key: \"0000000000000000000000000000002a\" }\n"
-    "step { label: \"clock +5s\" key: \"00000000000000010000000000000001\" }\n"
+    "4 meaning: \"response lost, stored\" } }\n"
+    "step { label: \"clock +5s\" }\n"
     "step { label: \"pass schema/a\" crash { ordinal: 2 label: \"stop after dispatch-mark "
-    "schema/a\" } key: \"00000000000000020000000000000002\" parts: \"migration-plan:0123abcd "
-    "memory:00000000\" }\n"
+    "schema/a\" } }\n"
     "step { label: \"a | b = c\" choice { point: 0 label: \"x=y\" picked: 1 options: 2 meaning: "
     "\"(z)\" } choice { point: 1 label: \"\" picked: 1 options: 3 meaning: \"\" } }\n"
     "step_count: 4\n";
@@ -132,15 +130,13 @@ TEST(ScheduleTest, RejectsInvalidSteps) {
   EXPECT_EQ(ErrorWith("point: 1", "point: 0"),
             "f:13: expected choices in increasing order of point");
   EXPECT_EQ(ErrorWith("ordinal: 2", "ordinal: 0"), "f:12: expected a crash ordinal of at least 1");
-  EXPECT_EQ(ErrorWith("02a", "2a"), "f:10: expected a nonzero key of 32 hex digits");
-  EXPECT_EQ(ErrorWith("02a", "000"), "f:10: expected a nonzero key of 32 hex digits");
-  EXPECT_EQ(ErrorWith("memory:0", "memory:"),
-            "f:12: expected parts as NAME:HASH with 8 hex digits each");
-  EXPECT_EQ(ErrorWith("memory:", ""), "f:12: expected parts as NAME:HASH with 8 hex digits each");
-  EXPECT_EQ(ErrorWith("memory:", ":"), "f:12: expected parts as NAME:HASH with 8 hex digits each");
 }
 
 TEST(ScheduleTest, AcceptsOtherLayouts) { EXPECT_EQ(ErrorWith(" { ", ": {\n  "), ""); }
+
+TEST(ScheduleTest, SkipsReservedFields) {
+  EXPECT_EQ(ErrorWith("+5s\"", "+5s\" key: \"2a\" parts: \"memory:0\""), "");
+}
 
 TEST(ScheduleTest, RejectsEveryTruncation) {
   const std::string whole = kExampleText;
@@ -209,13 +205,6 @@ Schedule AnySchedule() {
     }
     if (*rc::gen::arbitrary<bool>())
       entry.crash_point = {*rc::gen::inRange<uint32_t>(1, 99), *AnyText()};
-    entry.key = {*rc::gen::arbitrary<uint64_t>(), *rc::gen::inRange<uint64_t>(1, 99)};
-    PartDigests parts;
-    for (int part = *rc::gen::inRange(0, 3); part > 0; --part) {
-      parts.push_back(
-          {std::string(part, 'a'), *rc::gen::element<std::string>("0123abcd", "ffffffff")});
-    }
-    schedule.parts.push_back(std::move(parts));
     schedule.path.entries.push_back(entry);
   }
   return schedule;

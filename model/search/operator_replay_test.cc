@@ -90,7 +90,6 @@ engine::Retaken<State> TakeAny(OperatorSystem& system, const State& state, const
 // An execution of at most kEntriesMax entries, with its events and violations.
 struct Recorded {
   engine::Path path;
-  std::vector<engine::PartDigests> parts;
   std::vector<std::string> events;
   std::vector<engine::Finding> findings;
 };
@@ -112,7 +111,6 @@ Recorded AnyRun(OperatorSystem& system) {
     state = *std::move(taken.state);
     faults = taken.faults;
     entry.key = system.Key(state);
-    run.parts.push_back(system.Parts(state));
     run.path.entries.push_back(std::move(entry));
     for (const engine::Event& event : taken.events) run.events.push_back(event.ShortDebugString());
     run.findings.insert(run.findings.end(), taken.findings.begin(), taken.findings.end());
@@ -129,8 +127,7 @@ RC_GTEST_PROP(OperatorReplayTest, ARecordedRunReplaysToTheSameRun, ()) {
                                                    .design = "current",
                                                    .options = {},
                                                    .violates = "",
-                                                   .path = run.path,
-                                                   .parts = run.parts});
+                                                   .path = run.path});
   const auto read = engine::ParseSchedule(text, "recorded");
   RC_ASSERT(read.ok());
 
@@ -138,15 +135,12 @@ RC_GTEST_PROP(OperatorReplayTest, ARecordedRunReplaysToTheSameRun, ()) {
       engine::Replay(pair.replaying.system, read->schedule.path);
   RC_ASSERT(!replayed.divergence);
   RC_ASSERT(replayed.path() == run.path);
-  std::vector<engine::PartDigests> parts;
   std::vector<std::string> events;
   std::vector<engine::Finding> findings;
   for (const auto& step : replayed.steps) {
-    parts.push_back(step.parts);
     for (const engine::Event& event : step.events) events.push_back(event.ShortDebugString());
     findings.insert(findings.end(), step.findings.begin(), step.findings.end());
   }
-  RC_ASSERT(parts == run.parts);
   RC_ASSERT(events == run.events);
   RC_ASSERT(findings == run.findings);
 }

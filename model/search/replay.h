@@ -30,10 +30,9 @@ struct Violation {
   engine::Timeline timeline;
 };
 
-// Builds the schedule for `path` and its replay. `violates` is "PROPERTY: message" or empty.
+// Builds the schedule for `path`. `violates` is "PROPERTY: message" or empty.
 engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options,
-                          const engine::Path& path, const engine::Replayed<sim::World>& replayed,
-                          std::string violates);
+                          const engine::Path& path, std::string violates);
 
 // Replays `path`, which leads to `violation`, and fills in its schedule and timeline. Gives its
 // text the timeline's short names. If a restarted manager commits the violation and the running one

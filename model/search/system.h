@@ -18,7 +18,6 @@
 
 #include "absl/container/inlined_vector.h"
 #include "engine/key.h"
-#include "engine/part.h"
 #include "engine/run.h"
 #include "engine/system.h"
 #include "model/checks/compare.h"
@@ -124,8 +123,6 @@ class OperatorSystem {
   static std::string WithoutGeneratedNames(const std::string& label);
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
-  // Returns per-component hashes, so that a replay can report how a state has changed.
-  engine::PartDigests Parts(const State& state) const;
   bool IsRenamed(const State& first, const State& merged_state) const;
   std::string DescribeDifference(const State& first, const State& merged_state) const;
   void Steps(const State& state, std::vector<Step>& steps);

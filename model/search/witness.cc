@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "engine/explorer.h"
-#include "engine/replay.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/search/explore.h"
@@ -54,8 +53,7 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   Witness witness{.reached = found.reached, .ended = found.ended, .faults_max = bounds.faults_max};
   if (!found.path) return witness;
   const engine::Path& path = *found.path;
-  witness.schedule =
-      Recorded(scenario, options, path, engine::Replay(system, path), /*violates=*/"");
+  witness.schedule = Recorded(scenario, options, path, /*violates=*/"");
   return witness;
 }
 
@@ -74,8 +72,7 @@ absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& 
   if (pair == nullptr) return earned;
   for (const UnknownOutcome& one : {(*pair)[0], (*pair)[1]}) {
     const engine::Path path = explorer.PathTo(one.node);
-    earned.histories.push_back({one.end, Recorded(scenario, options, path,
-                                                  engine::Replay(system, path), /*violates=*/"")});
+    earned.histories.push_back({one.end, Recorded(scenario, options, path, /*violates=*/"")});
   }
   return earned;
 }

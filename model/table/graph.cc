@@ -279,7 +279,7 @@ engine::Schedule ScheduleOfTrail(const LoadedScenario& scenario, const CheckOpti
     path.entries.push_back(TakeHop(system, arrival.hop, arrival.picks, arrival.key, state));
   for (const Hop hop : trail.hops)
     path.entries.push_back(TakeHop(system, hop, /*picks=*/{}, graph.arrivals[hop.to].key, state));
-  return Recorded(scenario, options, path, engine::Replay(system, path), /*violates=*/"");
+  return Recorded(scenario, options, path, /*violates=*/"");
 }
 
 }  // namespace model::table

@@ -160,8 +160,7 @@ class Generator {
 
  private:
   void Save(const Walk& walk, const std::string& name) {
-    const engine::Schedule schedule = model::Recorded(
-        scenario_, options_, walk.path, engine::Replay(bench_->system(), walk.path), "");
+    const engine::Schedule schedule = model::Recorded(scenario_, options_, walk.path, "");
     const absl::Status written =
         base::WriteFile(absl::StrCat(directory_, "/", scenario_.name, ".", name, ".schedule"),
                         engine::FormatSchedule(schedule));
