@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -105,10 +106,17 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
       "MORE", flags.more_files,
       "Further schedules of try. Any of them, and FILE, may be a directory");
   AddDesign(command, flags.design);
-  command.AddSwitch("--all", flags.all, "Show every step and every changed field");
-  const Flag step = command.AddNumber(
-      "--step", flags.step, 0, 1'000'000,
-      "Show only step N: its changes, the resulting state and the next reconcile after a restart");
+  command.AddSwitch("--all", flags.all,
+                    "Show every step, also of the scenario's set-up, and every changed field");
+  const auto set_step = [&flags](const std::string& text) {
+    if (absl::SimpleAtoi(text, &flags.step.emplace())) return absl::OkStatus();
+    return base::UsageError("expected a whole number, got \"", text, "\"");
+  };
+  const Flag step = command.AddValue(
+      "--step", set_step,
+      {"N", "",
+       "Show only step N: its changes, the resulting state and the next reconcile after a restart. "
+       "The steps of the set-up are negative"});
   command.AddSwitch("--objects", flags.objects, "With --step, also print the full objects")
       .Needs("--step");
   command.AddNumber("--pause-at", flags.pause_at, 0, 1'000'000,

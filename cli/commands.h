@@ -51,7 +51,7 @@ struct ReplayFlags {
   // For a schedule of the gate.
   std::string design;
   bool all = false;
-  std::optional<uint32_t> step;  // From 0.
+  std::optional<int> step;  // From 0. Those of the set-up are negative.
   bool objects = false;
   std::string save_regression;
   bool live = false;

@@ -50,7 +50,7 @@ struct ReplayOptions {
   std::string file;
   std::string design;  // Overrides the schedule's design.
   bool all = false;
-  std::optional<uint32_t> step;  // From 0.
+  std::optional<int> step;  // From 0. Those of the set-up are negative.
   bool objects = false;
   std::string save_regression;
   reports::OutputFiles outputs;  // Only `json` and `html` are available.

@@ -101,14 +101,14 @@ bool WriteReplayOutputs(const reports::OutputFiles& outputs, const engine::Sched
   return reports::WriteOutputs(outputs, result, &page);
 }
 
-// Prints the last replayed step, for --step, and returns the exit code.
+// Prints the step of --step, and returns the exit code.
 int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
               const model::ReplayResult& result) {
-  if (result.divergence) {
+  if (result.until_step.steps().empty()) {
     std::puts(Conclusion(file, result).c_str());
     return base::kExitDiverged;
   }
-  reports::Print(reports::StepText(result.timeline, result.timeline.steps_size() - 1));
+  reports::Print(reports::LastStepText(result.until_step, *options.step));
   if (options.objects) {
     std::puts("\nobjects");
     for (const std::string& line : result.view) std::printf("  %s\n", line.c_str());
@@ -125,21 +125,14 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   ASSIGN_OR_RETURN(engine::ScheduleFile file, engine::LoadSchedule(options.file));
   if (!options.design.empty()) file.schedule.design = options.design;
   ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
-  model::ReplayRequest request;
-  if (options.step) {
-    const size_t steps = file.schedule.path.entries.size();
-    if (steps == 0) return base::UsageError(options.file, " has no steps");
-    if (*options.step >= steps)
-      return base::UsageError("--step: expected 0 to ", steps - 1, ", got ", *options.step);
-    request.step = *options.step + 1;
-  }
+  model::ReplayRequest request = {.step = options.step, .shows_setup = options.all};
   request.detailed = options.step || !options.outputs.json.empty() || !options.outputs.html.empty();
   ASSIGN_OR_RETURN(const model::ReplayResult result,
                    model::ReplaySchedule(scenario, file, request));
 
   for (const std::string& warning : result.warnings) base::Warn(warning);
   if (options.step) return PrintStep(options, file, result);
-  reports::Print(options.all ? reports::WholeTimelineText(result.timeline)
+  reports::Print(options.all ? reports::WholeTimelineText(result.timeline, result.setup)
                              : reports::TimelineText(result.timeline));
   PrintEndState(result);
   std::printf("\n%s\n", Conclusion(file, result).c_str());

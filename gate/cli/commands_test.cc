@@ -364,6 +364,20 @@ TEST(ReplayTest, ShowsOneStepInDetail) {
       absl::StrContains(ErrorOf([&] { return Replay({file, "--step", "99999"}); }), "--step"));
 }
 
+TEST(ReplayTest, ShowsTheStepsOfTheSetUp) {
+  const std::string file = SavedSchedule();
+  const std::string all = Printed([&] { Replay({file, "--all"}); });
+  const size_t last = all.find("\n -1  +0s  pass schema/a of manager\n");
+  ASSERT_NE(last, std::string::npos) << all;
+  EXPECT_THAT(all.substr(0, last), testing::HasSubstr("(lifecycle/schema/"));
+  EXPECT_THAT(all.substr(last), testing::HasSubstr("\n  0  +0s  pass schema/a of manager\n"));
+  const std::string one = Printed([&] { Replay({file, "--step", "-1", "--objects"}); });
+  EXPECT_THAT(one, testing::StartsWith(" -1  +0s  pass schema/a of manager\n"));
+  EXPECT_THAT(one, testing::HasSubstr("\nchanges\n"));
+  EXPECT_THAT(ErrorOf([&] { return Replay({file, "--step", "-9999"}); }),
+              testing::HasSubstr("--step: expected -"));
+}
+
 TEST(WitnessTest, ShowsAndSavesTheShortestTrace) {
   const std::string directory = Temporary("witnessed");
   const std::string shown = Printed([&] {

@@ -71,11 +71,21 @@ struct ReplayResult {
   // Each with the first step that has it, in the order of Excuses().
   std::vector<std::pair<Excuse, size_t>> excused;
   std::vector<engine::Fact> end_state;  // See EndFacts().
-  std::vector<std::string> view;        // The final objects, if ReplayRequest::step is set.
   engine::Schedule recorded;            // The schedule re-recorded, without mismatched entries.
+
+  // With ReplayRequest::shows_setup: the steps before the schedule's first. The last one is step
+  // -1.
+  std::vector<engine::TimelineStep> setup;
+  // With ReplayRequest::step, unless the replay diverges before it: a timeline that ends with that
+  // step, and the objects after it.
+  engine::Timeline until_step;
+  std::vector<std::string> view;
 };
 struct ReplayRequest {
-  std::optional<size_t> step;  // Stop after this many entries and dump the objects.
+  // Stop after this step. The schedule's steps count from 0. Those of the scenario's set-up precede
+  // them, and those that lead to a hang follow them.
+  std::optional<int> step;
+  bool shows_setup = false;
   // Add to each step the changed objects and the passes that would follow a restart after the step
   // or at each of its writes.
   bool detailed = false;
@@ -84,7 +94,7 @@ struct ReplayRequest {
 };
 // Replays `file` on `scenario`, the current version of the scenario that it names. Errors:
 // InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial
-// state; otherwise as Workbench::Make.
+// state; OutOfRange if the run does not have the requested step; otherwise as Workbench::Make.
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const engine::ScheduleFile& file,
                                             const ReplayRequest& request);

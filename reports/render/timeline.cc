@@ -315,8 +315,7 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events,
 }
 
 std::string WholeStepText(const TimelineStep& step, int at) {
-  std::string text = absl::StrCat(Indent(at < 10 ? 2 : (at < 100 ? 1 : 0)), at, "  ",
-                                  Seconds(step.at_ms()), "  ", step.step(), "\n");
+  std::string text = absl::StrFormat("%3d  %s  %s\n", at, Seconds(step.at_ms()), step.step());
   for (const std::string& does : OwnActionOf(step)) {
     if (does != step.step()) AddWrapped(does, 7, text);
   }
@@ -611,19 +610,28 @@ std::string TimelineText(const Timeline& timeline) {
   return text;
 }
 
-std::string WholeTimelineText(const Timeline& timeline) {
+std::string WholeTimelineText(const Timeline& timeline, const std::vector<TimelineStep>& setup) {
   std::string text;
+  int number = -static_cast<int>(setup.size());
+  const auto add = [&](const char* heading, const auto& steps) {
+    if (!steps.empty()) text += heading;
+    for (const TimelineStep& step : steps) text += WholeStepText(step, number++);
+  };
+  add("the scenario's set-up, which has no faults and no checks:\n", setup);
+  if (!setup.empty()) text += "\nthe schedule:\n";
   AddBeginning(timeline, text);
-  for (int at = 0; at < timeline.steps_size(); ++at) {
-    absl::StrAppend(&text, WholeStepText(timeline.steps(at), at));
-  }
+  add("", timeline.steps());
   AddEnd(timeline, text);
+  number += timeline.cycle().steps_skipped();
+  add("\nwithout further faults, the run continues:\n", timeline.cycle().stem());
+  add("\nthen this repeats forever:\n", timeline.cycle().loop());
   return text;
 }
 
-std::string StepText(const Timeline& timeline, int at) {
+std::string LastStepText(const Timeline& timeline, int number) {
+  const int at = timeline.steps_size() - 1;
   const TimelineStep& step = timeline.steps(at);
-  std::string text = WholeStepText(step, at);
+  std::string text = WholeStepText(step, number);
   const auto add = [&](const char* heading, const std::vector<std::string>& lines) {
     if (lines.empty()) return;
     absl::StrAppend(&text, "\n", heading, "\n");
@@ -641,7 +649,7 @@ std::string StepText(const Timeline& timeline, int at) {
   add("stored state", describe(FactsAfter(timeline, at, timeline.stored(), &TimelineStep::stored)));
   add("ground truth (not visible to the controller)",
       describe(FactsAfter(timeline, at, timeline.truth(), &TimelineStep::truth)));
-  absl::StrAppend(&text, "\nnext pass after a restart\n");
+  if (!step.next().empty()) text += "\nnext pass after a restart\n";
   for (const NextPass& pass : step.next()) {
     AddWrapped(absl::StrCat(pass.step(), pass.concludes().empty() ? "" : ": concludes ",
                             absl::StrJoin(pass.concludes(), ", ")),

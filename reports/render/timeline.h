@@ -21,12 +21,13 @@ std::string ShortTimelineText(const engine::Timeline& timeline);
 std::string TimelineText(const engine::Timeline& timeline);
 
 // Returns every step in full: the rules a pass followed, its writes with their changed fields and
-// source lines, and its result.
-std::string WholeTimelineText(const engine::Timeline& timeline);
+// source lines, and its result. The steps of `setup` come first, with negative numbers.
+std::string WholeTimelineText(const engine::Timeline& timeline,
+                              const std::vector<engine::TimelineStep>& setup = {});
 
-// Returns step `at` (a valid index, from 0) with its changes, the stored state and ground truth
-// after it, and the actions of a process restarted there. Requires a detailed replay.
-std::string StepText(const engine::Timeline& timeline, int at);
+// Returns the timeline's last step, under this `number`, with its changes, the stored state and
+// ground truth after it, and the actions of a process restarted there. Requires a detailed replay.
+std::string LastStepText(const engine::Timeline& timeline, int number);
 
 // Wraps `text` into lines of at most `columns` bytes, at spaces where possible.
 std::vector<std::string> Wrapped(absl::string_view text, size_t columns);
