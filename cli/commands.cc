@@ -119,6 +119,9 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
        "The steps of the set-up are negative"});
   command.AddSwitch("--objects", flags.objects, "With --step, also print the full objects")
       .Needs("--step");
+  const Flag debug = command.AddSwitch(
+      "--debug", flags.debug,
+      "Stop in gdb at the Reconcile of --step (default: the step of the first sign)");
   command.AddNumber("--pause-at", flags.pause_at, 0, 1'000'000,
                     "For a schedule of `try`: then serve the cluster as it was after step N, and "
                     "print a kubeconfig for kubectl");
@@ -140,6 +143,8 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
        {"--step", "--json", "--html", "--save-regression", "--bisect", "--allow-host-network"}) {
     live.Excludes(flag);
   }
+  for (const char* flag : {"--json", "--html", "--save-regression", "--bisect", "--live"})
+    debug.Excludes(flag);
 }
 
 void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed) {

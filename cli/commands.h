@@ -53,6 +53,7 @@ struct ReplayFlags {
   bool all = false;
   std::optional<int> step;  // From 0. Those of the set-up are negative.
   bool objects = false;
+  bool debug = false;
   std::string save_regression;
   bool live = false;
 

@@ -30,17 +30,33 @@ std::string NameOf(Program program) {
   STOPGAP_UNREACHABLE("an unknown program");
 }
 
+// Executes `command`, whose program may be on PATH. Returns only if that fails.
+absl::Status ExecuteCommand(std::vector<std::string> command) {
+  std::vector<char*> argv;
+  for (std::string& word : command) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  execvp(argv[0], argv.data());
+  return base::UsageError("cannot execute ", command[0], ": ", std::strerror(errno));
+}
+
 // Builds the program if necessary, and executes it. Returns only if either fails.
 absl::Status Execute(Program program, std::vector<std::string> arguments) {
   const std::string name = NameOf(program);
   const bool is_in_archive = program != Program::kLive;
-  ASSIGN_OR_RETURN(std::string path,
+  ASSIGN_OR_RETURN(const std::string path,
                    base::Component(name, is_in_archive ? "./stopgap-" + name : ""));
-  std::vector<char*> argv = {path.data()};
-  for (std::string& argument : arguments) argv.push_back(argument.data());
-  argv.push_back(nullptr);
-  execv(path.c_str(), argv.data());
-  return base::UsageError("cannot execute ", path, ": ", std::strerror(errno));
+  arguments.insert(arguments.begin(), path);
+  return ExecuteCommand(std::move(arguments));
+}
+
+// Likewise, for the gate with debug information, under gdb.
+absl::Status ExecuteDebugger(const std::vector<std::string>& arguments) {
+  ASSIGN_OR_RETURN(const std::string path, base::Component("debug"));
+  std::vector<std::string> command = {"gdb",        "--quiet",   "--directory",
+                                      base::Root(), "--command", base::Root() + "/gate/debug.gdb",
+                                      "--args",     path};
+  command.insert(command.end(), arguments.begin(), arguments.end());
+  return ExecuteCommand(std::move(command));
 }
 
 // The chosen program reads the file a second time, which a pipe does not allow.
@@ -83,6 +99,7 @@ absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::stri
     return base::UsageError(flags.file, ": only a schedule of `try` takes a project or --trust");
   // Do not build the gate only to reject a file.
   RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
+  if (flags.debug) return ExecuteDebugger(arguments);
   return Execute(flags.live ? Program::kLive : Program::kGate, arguments);
 }
 

@@ -52,6 +52,7 @@ struct ReplayOptions {
   bool all = false;
   std::optional<int> step;  // From 0. Those of the set-up are negative.
   bool objects = false;
+  bool debug = false;  // Also run the pass of `step` for the debugger; see debug.h.
   std::string save_regression;
   reports::OutputFiles outputs;  // Only `json` and `html` are available.
 };

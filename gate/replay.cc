@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
+#include "gate/debug.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/regressions.h"
@@ -119,6 +120,16 @@ int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
   return CodeOf(result);
 }
 
+// Prints the whole run, and returns the exit code.
+int PrintRun(const ReplayOptions& options, const engine::ScheduleFile& file,
+             const model::ReplayResult& result) {
+  reports::Print(options.all ? reports::WholeTimelineText(result.timeline, result.setup)
+                             : reports::TimelineText(result.timeline));
+  PrintEndState(result);
+  std::printf("\n%s\n", Conclusion(file, result).c_str());
+  return CodeOf(result);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& then) {
@@ -131,18 +142,19 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
                    model::ReplaySchedule(scenario, file, request));
 
   for (const std::string& warning : result.warnings) base::Warn(warning);
-  if (options.step) return PrintStep(options, file, result);
-  reports::Print(options.all ? reports::WholeTimelineText(result.timeline, result.setup)
-                             : reports::TimelineText(result.timeline));
-  PrintEndState(result);
-  std::printf("\n%s\n", Conclusion(file, result).c_str());
+  const int code =
+      options.step ? PrintStep(options, file, result) : PrintRun(options, file, result);
+  // After a divergence, the steps have other numbers than in the schedule.
+  if (options.debug && code != base::kExitDiverged)
+    RETURN_IF_ERROR(RunPassForDebugger(scenario, file, result, options.step));
+  if (options.step) return code;
   if (then && result.divergence) return base::kExitDiverged;
   if (then) {
     file.schedule.path = result.recorded.path;  // Its choices are where their labels now are.
-    return then(scenario, file, CodeOf(result));
+    return then(scenario, file, code);
   }
   const bool written = WriteReplayOutputs(options.outputs, file, result);
-  if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(result), written);
+  if (options.save_regression.empty()) return base::FinalExitCode(code, written);
   RETURN_IF_ERROR(SaveRegression(options.save_regression, file, scenario, result));
   std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
   return base::FinalExitCode(base::kExitOk, written);

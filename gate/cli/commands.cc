@@ -53,6 +53,7 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay&
                                        .all = flags.all,
                                        .step = flags.step,
                                        .objects = flags.objects,
+                                       .debug = flags.debug,
                                        .save_regression = flags.save_regression,
                                        .outputs = flags.outputs};
   const absl::StatusOr<int> code = gate::RunReplay(options, then);

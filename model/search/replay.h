@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/replay.h"
 #include "engine/schedule.h"
@@ -98,6 +99,20 @@ struct ReplayRequest {
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const engine::ScheduleFile& file,
                                             const ReplayRequest& request);
+
+// A pass of a replay: the last one up to `step`. If `after_restart` is set, it is instead the pass
+// with that label of a process that is restarted after `step`.
+struct ChosenPass {
+  int step = 0;
+  std::string after_restart = {};
+};
+
+// For a debugger: replays `file`, and then runs the chosen pass once more, without any memoized
+// result. Right before that, calls `announce` with the step and the label of that pass.
+// Errors: NotFound if there is no such pass; otherwise as ReplaySchedule.
+absl::Status RerunPass(const LoadedScenario& scenario, const engine::ScheduleFile& file,
+                       const ChosenPass& chosen,
+                       absl::FunctionRef<void(int step, const std::string& label)> announce);
 
 }  // namespace model
 

@@ -13,6 +13,7 @@ from support import TREE
 TARGETS = {
     "stopgap_program": "//cli:stopgap",
     "gate_program": "//gate/cli:stopgap-gate",
+    "debug_gate": "//gate/cli:stopgap-gate-debug",
     "try_program": "//try/cli:stopgap-try",
     "live_program": "//cli/live:stopgap-live",
     "tracer": "//try/tracer:tracer",

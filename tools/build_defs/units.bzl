@@ -88,6 +88,17 @@ OPTIONS = {
     "common": [],
     # This code catches no exception, and compiles faster without the cleanups.
     "lifecycle": ["-fno-exceptions"],
+    # For a debugger. The protos have no debug information, so each unit describes their classes.
+    "lifecycle_debug": [
+        "-fno-exceptions",
+        "-O0",
+        "-U_FORTIFY_SOURCE",
+        "-g",
+        "-femit-class-debug-always",
+        # Otherwise gdb stops in a function before its arguments are stored.
+        "-fno-omit-frame-pointer",
+        "-fno-stack-protector",
+    ],
     # Its libraries for flags and YAML throw.
     "lifecycle_operator": [],
     # Compiles as fast as -O0, and a third faster than -O1.
@@ -211,7 +222,23 @@ def shared_unit(name):
         visibility = ["//%s:__pkg__" % package for package in depset(packages).to_list()],
     )
 
+def _add_debug_copy(name, srcs):
+    """Declares NAME_debug. A program that links it gets none of the optimized code of NAME."""
+    is_joined = len(srcs) > 1
+    _compile_with(
+        "lifecycle_debug",
+        _cc_library,
+        name = name + "_debug",
+        srcs = [":%s_unit" % name] if is_joined else srcs,
+        deps = [":" + name] + ([":%s_sources" % name] if is_joined else []),
+        alwayslink = True,
+        tags = ["manual"],
+        visibility = ["//gate/cli:__pkg__"],
+    )
+
 def cc_library(name, srcs = [], deps = [], **kwargs):
+    if srcs and _is_in(native.package_name(), ["lifecycle"]) and not kwargs.get("testonly"):
+        _add_debug_copy(name, srcs)
     unit = _shared_unit_of(":" + name)
     if unit:
         _add_to_shared_unit(unit, name, srcs, deps, **kwargs)
