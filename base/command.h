@@ -47,6 +47,10 @@ inline std::string Program() { return GetEnv("STOPGAP_CALLED", "./stopgap"); }
 // Returns the Git revision that the launcher passed in.
 inline std::string Revision() { return GetEnv("STOPGAP_REVISION", "unknown"); }
 
+// Returns the revision on which the work tree is based, if the launcher has found that lifecycle/
+// differs from it. Otherwise returns "".
+inline std::string ChangedSince() { return GetEnv("STOPGAP_CHANGED_SINCE"); }
+
 // Returns the shell command that replays the schedule `file`; empty if `file` is empty.
 std::string ReplayCommand(const std::string& file);
 

@@ -122,6 +122,9 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
   const Flag debug = command.AddSwitch(
       "--debug", flags.debug,
       "Stop in gdb at the Reconcile of --step (default: the step of the first sign)");
+  const Flag blame = command.AddText(
+      "--blame", "BASE", flags.blame,
+      "Find the lines changed in lifecycle/ since this Git revision that make the schedule fail");
   command.AddNumber("--pause-at", flags.pause_at, 0, 1'000'000,
                     "For a schedule of `try`: then serve the cluster as it was after step N, and "
                     "print a kubeconfig for kubectl");
@@ -143,8 +146,11 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
        {"--step", "--json", "--html", "--save-regression", "--bisect", "--allow-host-network"}) {
     live.Excludes(flag);
   }
-  for (const char* flag : {"--json", "--html", "--save-regression", "--bisect", "--live"})
+  for (const char* flag : {"--json", "--html", "--save-regression", "--bisect", "--live"}) {
     debug.Excludes(flag);
+    blame.Excludes(flag);
+  }
+  for (const char* flag : {"--all", "--step", "--debug"}) blame.Excludes(flag);
 }
 
 void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed) {

@@ -54,6 +54,7 @@ struct ReplayFlags {
   std::optional<int> step;  // From 0. Those of the set-up are negative.
   bool objects = false;
   bool debug = false;
+  std::string blame;  // A Git revision.
   std::string save_regression;
   bool live = false;
 

@@ -59,6 +59,15 @@ absl::Status ExecuteDebugger(const std::vector<std::string>& arguments) {
   return ExecuteCommand(std::move(command));
 }
 
+// Executes the script that builds and replays parts of a diff.
+absl::Status ExecuteBlame(const ReplayFlags& flags) {
+  ASSIGN_OR_RETURN(const std::string path, base::Component("blame"));
+  std::vector<std::string> command = {path};
+  if (!flags.design.empty()) command.push_back("--design=" + flags.design);
+  command.insert(command.end(), {"--", flags.file, flags.blame});
+  return ExecuteCommand(std::move(command));
+}
+
 // The chosen program reads the file a second time, which a pipe does not allow.
 absl::Status CheckRegularFile(const std::string& file, const char* expected) {
   std::error_code error;
@@ -99,6 +108,7 @@ absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::stri
     return base::UsageError(flags.file, ": only a schedule of `try` takes a project or --trust");
   // Do not build the gate only to reject a file.
   RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
+  if (!flags.blame.empty()) return ExecuteBlame(flags);
   if (flags.debug) return ExecuteDebugger(arguments);
   return Execute(flags.live ? Program::kLive : Program::kGate, arguments);
 }

@@ -47,6 +47,8 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
   for (reports::CauseReport& cause : *report.mutable_causes()) {
     cause.set_schedule_file(run.Save(absl::StrCat(cause.number(), ".schedule"), cause.schedule()));
     cause.set_replay(base::ReplayCommand(cause.schedule_file()));
+    if (!cause.replay().empty() && !base::ChangedSince().empty())
+      cause.set_blame(absl::StrCat(cause.replay(), " --blame ", base::ChangedSince()));
     cause.set_explain(absl::StrCat(base::Program(), " explain ", cause.property()));
   }
 }

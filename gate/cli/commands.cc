@@ -27,7 +27,8 @@ struct Dispatcher {
     return gate::RunExplain(options);
   }
   ExitCode operator()(const ReplayFlags& flags) const {
-    if (flags.live) return base::UsageError("--live needs the `stopgap` command");
+    if (flags.live || !flags.blame.empty())
+      return base::UsageError("--live and --blame need the `stopgap` command");
     return RunReplay(flags);
   }
   ExitCode operator()(const reports::MergeOptions& options) const {

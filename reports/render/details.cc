@@ -124,6 +124,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
         /*is_command=*/true);
   }
   add("replay", cause.replay(), /*is_command=*/true);
+  add("blame", cause.blame(), /*is_command=*/true);
   if (!cause.saved_file().empty()) add("log", cause.saved_file(0), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
   return details;
@@ -149,6 +150,7 @@ std::vector<Detail> MainDetailsOf(const CauseReport& cause) {
     add("where", PlaceText(cause.where(at)));
   add("seen in", ScenarioList(cause));
   add("replay", cause.replay(), /*is_command=*/true);
+  add("blame", cause.blame(), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
   return details;
 }

@@ -18,7 +18,7 @@ class Command:
     def __init__(self, path, directory):
         self.path, self.directory = path, directory
         self.programs = {}
-        for name in ("gate", "try", "live"):
+        for name in ("gate", "try", "live", "blame"):
             script = self.directory / f"fake-{name}"
             script.write_text(f'#!/bin/sh\necho "{name}: $*"\nexit 7\n')
             script.chmod(0o755)
@@ -58,6 +58,7 @@ def test_the_schedule_chooses_the_program_of_replay(stopgap):
     assert_runs(stopgap, "gate", "replay", "--html", "of-try", "of-gate")
     assert_runs(stopgap, "live", "replay", "of-gate", "--live")
     assert_runs(stopgap, "try", "replay", ".", "of-try")
+    assert stopgap.run("replay", "of-gate", "--blame", "main").stdout == "blame: -- of-gate main\n"
     assert "together" in stopgap.run("replay", "of-gate", "of-try").stderr
 
 

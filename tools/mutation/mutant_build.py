@@ -58,6 +58,15 @@ def rejected_by(output, lines):
             if f"/{path}".endswith(f"/{file}") and first <= int(line) <= last}
 
 
+def texts_read(inputs, texts):
+    """Returns the `texts` of a unit that has read `inputs`, and those that they now include."""
+    paths = inputs & texts.keys()
+    while more := {path for path in texts.keys() - paths
+                   if any(f'#include "{path}"' in texts[one] for one in paths)}:
+        paths |= more
+    return {path: texts[path] for path in sorted(paths)}
+
+
 class Builder:
     """Links variants of the programs whose build `actions` describes.
 
@@ -72,6 +81,7 @@ class Builder:
         self.jobs = jobs
         self.commands = {value_of(command, "-o"): command for command in actions}
         self.variants = 0
+        self.options = []  # Further options of the compiler, to be set before the first build.
 
     def link_of(self, target):
         return next(command for output, command in self.commands.items()
@@ -95,8 +105,8 @@ class Builder:
                 "-c": self.overlay / source if source in texts else source,
                 "-o": output, "-MF": output.with_suffix(".d")})
             # Traces name source files, which must not appear to be in the overlay.
-            run([compiler, "-iquote", self.overlay, *options, "-w", "-Wno-narrowing",
-                 f"-fmacro-prefix-map={self.overlay}=."], self.root)
+            run([compiler, "-iquote", self.overlay, *options, *self.options, "-w",
+                 "-Wno-narrowing", f"-fmacro-prefix-map={self.overlay}=."], self.root)
         return output
 
     def build(self, target, texts):
@@ -111,7 +121,7 @@ class Builder:
         with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
             objects = {object_file: pool.submit(self.compile, object_file, edited)
                        for object_file, inputs in self.inputs_of(target).items()
-                       if (edited := {path: texts[path] for path in sorted(inputs & texts.keys())})}
+                       if (edited := texts_read(inputs, texts))}
         if errors := [str(one.exception()) for one in objects.values() if one.exception()]:
             raise BuildError("".join(errors))
         self.variants += 1

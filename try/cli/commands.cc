@@ -41,11 +41,11 @@ absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
 }
 
 absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
-  const bool has_flag_of_gate =
-      flags.step || flags.all || flags.debug || flags.live || !flags.design.empty();
+  const bool has_flag_of_gate = flags.step || flags.all || flags.debug || !flags.blame.empty() ||
+                                flags.live || !flags.design.empty();
   if (has_flag_of_gate) {
     return base::UsageError(
-        "--step, --all, --debug, --live and --design need a schedule of the gate");
+        "--step, --all, --debug, --blame, --live and --design need a schedule of the gate");
   }
   ASSIGN_OR_RETURN(const try_::ReplayOptions options, ReplayOptionsOf(flags));
   const absl::StatusOr<int> code = try_::ReplayTry(options);
