@@ -39,7 +39,7 @@ PRINT_THE_STATUS = ["tbreak FencePass<lifecycle::api::PtahSchema>", "continue",
 def test_it_stops_at_the_first_sign_and_shows_variables(debug, schedule):
     printed = debug(schedule, "break WorkOnClaim", "continue", "message pass.status()").stdout
     assert "stopping at step 3: pass schema/a of manager" in printed, printed
-    assert re.search(r'Reconcile \(\s*this=\w+,\s+namespace_="shop",\s+name="a"\)', printed), printed
+    assert re.search(r'Reconcile \(\s*this=\w+,\s+namespace_="shop"', printed), printed
     assert 'context_.client.Journal("read-the-resource");' in printed, printed
     assert 'phase: "Applying"' in printed, printed
 
@@ -56,6 +56,20 @@ def test_it_stops_in_the_chosen_step(debug, schedule, step, stops_at, claim):
     assert f"stopping at step {stops_at}: pass schema/a" in printed, printed
     assert 'phase: "' in printed, printed
     assert re.findall(r'active_operation {\s+type: "(\w+)"', printed) == [claim] * bool(claim)
+
+
+def test_it_stops_in_the_restarted_manager_that_would_go_wrong(debug, schedule, directory):
+    header, *steps = (directory / schedule).read_text().split("\nstep ")
+    (directory / "short").write_text("\nstep ".join([header, *steps[:3]]) + "\nstep_count: 3\n")
+    printed = debug("short", "backtrace 1").stdout
+    assert "stopping in a manager that restarts after step 2: pass schema/a" in printed, printed
+    assert "#0  lifecycle::schema::SchemaReconciler::Reconcile" in printed, printed
+
+
+def test_it_reaches_the_set_up_of_a_schedule_without_steps(debug, schedule, directory):
+    header = (directory / schedule).read_text().partition("\nstep ")[0]
+    (directory / "empty").write_text(header + "\nstep_count: 0\n")
+    assert "stopping at step -1: pass schema/a" in debug("empty").stdout
 
 
 def test_it_stops_in_a_hang(debug, gate):

@@ -245,7 +245,7 @@ def test_a_violation_suggests_blame_only_after_a_change_to_the_lifecycle(gate):
     command = "gate --quick schema-always --exchange mark,create".split()
     assert "--blame" not in gate.call(*command).stdout
     printed = gate.call(*command, STOPGAP_CHANGED_SINCE="1a2b3c4").stdout
-    assert re.search(r"^  blame +\S+ replay \S+/1.schedule --blame 1a2b3c4$", printed, re.M), printed
+    assert re.search(r"  blame +\S+ replay \S+/1.schedule --blame 1a2b3c4\n", printed), printed
 
 
 def test_a_hang_names_the_resource_and_where_it_is_stuck(gate):

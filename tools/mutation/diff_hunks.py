@@ -84,8 +84,8 @@ class Diff:
         """Raises CalledProcessError if Git fails, as it does for an unknown `base`."""
         def git(*arguments):
             # Without this setting, `git diff` may write the index.
-            return subprocess.run(["git", "-c", "diff.autoRefreshIndex=false", *arguments], cwd=root,
-                                  check=True, capture_output=True, text=True).stdout
+            return subprocess.run(["git", "-c", "diff.autoRefreshIndex=false", *arguments],
+                                  cwd=root, check=True, capture_output=True, text=True).stdout
 
         new = {name: path.read_text() for path in root.glob("lifecycle/**/*")
                if is_source(name := str(path.relative_to(root)))}
