@@ -33,7 +33,8 @@ reports::GateReport Good() {
 int CodeOf(reports::GateReport report, const std::string& verdict) {
   const int code = Conclude(report);
   EXPECT_EQ(report.verdict(), verdict);
-  EXPECT_NE(reports::GateText(reports::ResultOf(report)).find("verdict: " + verdict),
+  EXPECT_NE(reports::GateText(reports::ResultOf(report))
+                .find(verdict == reports::kReadable ? "passed: " : "verdict: " + verdict),
             std::string::npos);
   return code;
 }

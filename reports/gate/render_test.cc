@@ -118,16 +118,17 @@ TEST(TerminalTest, ShowsCoverageGaps) {
   *report.mutable_coverage() = CoverageOf(report);
   report.add_record_problems("status.resolvedRun is never written");
   const std::string summary = GateText(ResultOf(report));
-  EXPECT_TRUE(absl::StrContains(summary, "lifecycle rules"));
+  EXPECT_TRUE(absl::StrContains(GateText(ResultOf(report), {.verbose = true}), "lifecycle rules"));
   EXPECT_TRUE(
       absl::StrContains(summary, "UNREACHED: finalizer-added of a schema was never stored"));
   EXPECT_TRUE(absl::StrContains(summary, "RECORD: status.resolvedRun is never written"));
 }
 
 TEST(TerminalTest, VerdictCountsPartlyCheckedScenarios) {
-  EXPECT_EQ(VerdictLine(kReadable, {kReadable}), "verdict: readable\n");
+  EXPECT_EQ(VerdictLine(kReadable, {kReadable}), "passed: every crash window is readable\n");
   EXPECT_EQ(VerdictLine(kReadable, {kReadable, kUndecided, kUndecided}),
-            "verdict: readable; 2 of 3 scenarios only partly checked because of a limit\n");
+            "passed: every crash window is readable; 2 of 3 scenarios only partly checked because "
+            "of a limit\n");
   EXPECT_EQ(VerdictLine(kUndecided, {kUndecided}),
             "verdict: undecided; 1 of 1 scenario only partly checked because of a limit\n");
   EXPECT_EQ(VerdictLine(kUnreadable, {kUnreadable}), "verdict: unreadable in 1 of 1 scenario\n");

@@ -169,10 +169,10 @@ std::string HeadlineOf(const GateReport& report) {
                         ", and no other violation was found.");
   }
   if (report.verdict() == kReadable && !report.admitted().empty()) {
-    return absl::StrCat("Every window is readable, except for ", report.admitted_size(),
-                        " that the design admits.");
+    return absl::StrCat("Passed: every crash window is readable, except for ",
+                        report.admitted_size(), " that the design admits.");
   }
-  if (report.verdict() == kReadable) return "Every window is readable.";
+  if (report.verdict() == kReadable) return "Passed: every crash window is readable.";
   if (report.verdict() == kChanged) return "Nothing is violated, but a convention has changed.";
   if (report.verdict() == kStale) {
     return "Every window is readable, but a checked-in file is out of date.";

@@ -28,7 +28,7 @@ constexpr Mark kMarks[] = {
     {"BUG ", "\033[1;31m"},         {"WARNING ", "\033[1;33m"},     {"VIOLATED", "\033[1;31m"},
     {"VIOLATION", "\033[1;31m"},    {"FAULT", "\033[1;33m"},        {"UNREACHED", "\033[1;31m"},
     {"CHANGED", "\033[1;33m"},      {"STALE", "\033[1;33m"},        {", readable", "\033[32m"},
-    {"  unreadable", "\033[1;31m"}, {": unreadable", "\033[1;31m"}, {": readable", "\033[1;32m"},
+    {"  unreadable", "\033[1;31m"}, {": unreadable", "\033[1;31m"}, {"passed: ", "\033[1;32m"},
     {"  readable", "\033[32m"},     {"HOLE", "\033[1;31m"},         {": holes", "\033[1;31m"},
     {"FIRST SIGN", "\033[1;31m"},
 };

@@ -71,9 +71,17 @@ std::string HolesClause(const GateReport& report) {
                       " and no other violation");
 }
 
+// Returns the first words of the verdict.
+std::string OpeningOf(const GateReport& report) {
+  if (report.verdict() == kReadable) return "passed: every crash window is readable";
+  return "verdict: " + report.verdict();
+}
+
 std::string SwarmVerdict(const GateReport& report) {
   const WalksReport sum = WalksOf(report);
-  std::string line = report.verdict();
+  std::string line = OpeningOf(report);
+  if (report.verdict() == kReadable)
+    absl::StrAppend(&line, " in ", Plural(sum.walks(), "random walk"));
   if (report.verdict() == kHoles) absl::StrAppend(&line, "; ", HolesClause(report));
   if (!sum.failures().empty())
     absl::StrAppend(&line, " in ", sum.failures_size(), " of ", Plural(sum.walks(), "walk"));
@@ -101,7 +109,7 @@ std::string GateVerdict(const GateReport& report) {
     }
   }
   const std::string of_all = " of " + Plural(report.scenarios_size(), "scenario");
-  std::string line = report.verdict();
+  std::string line = OpeningOf(report);
   if (report.verdict() == kStale) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
@@ -391,16 +399,19 @@ std::string UncomparedText(const GateReport& report) {
   return parts.empty() ? "" : "checking for lost writes in " + absl::StrJoin(parts, ", and in ");
 }
 
+bool IsBounded(const GateReport& report) {
+  return absl::c_any_of(report.scenarios(),
+                        [](const ScenarioReport& one) { return one.has_faults_max(); });
+}
+
 // Lists what this search has left out, beyond kLimitsOfEverySearch.
 std::vector<std::string> GapsOfSearch(const GateReport& report) {
   std::vector<std::string> parts;
-  const bool is_bounded = absl::c_any_of(
-      report.scenarios(), [](const ScenarioReport& one) { return one.has_faults_max(); });
   if (IsSwarm(report)) {
     parts.push_back("every run that no walk took");
   } else if (report.quick()) {
     parts.push_back("most combinations of faults");
-  } else if (is_bounded) {
+  } else if (IsBounded(report)) {
     parts.push_back("runs with more faults");
   }
   if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
@@ -414,12 +425,24 @@ std::vector<std::string> GapsOfSearch(const GateReport& report) {
   return parts;
 }
 
-// Says what a pass does not cover.
-std::string LeftOutText(const GateReport& report) {
-  std::vector<std::string> parts = GapsOfSearch(report);
-  parts.push_back(absl::StrCat(std::size(kLimitsOfEverySearch),
-                               " known limits, such as faults that are not simulated"));
-  return SummaryLine("left out", absl::StrJoin(parts, "; ") + " (see --verbose)");
+// Says in a few words what a pass does not cover. NotesOnLimits has the details.
+std::string LimitsText(const GateReport& report) {
+  std::string text;
+  if (IsSwarm(report)) {
+    text = "Only these random runs were tried. ";
+  } else if (report.quick()) {
+    text = "Most combinations of faults were not tried. ";
+  } else if (IsBounded(report)) {
+    text = "Runs with more faults were not tried. ";
+  }
+  std::vector<std::string> checks(report.checks_left_out().begin(), report.checks_left_out().end());
+  if (!checks.empty()) {
+    const std::string last = std::move(checks.back());
+    checks.pop_back();
+    absl::StrAppend(&text, "This run did not check ", absl::StrJoin(checks, ", "),
+                    checks.empty() ? "" : " or ", last, ". ");
+  }
+  return SummaryLine("limits", text + "See docs/gate/limits.md, and --verbose for the details.");
 }
 
 // Counts the scenarios by the number of faults that they cover.
@@ -454,7 +477,7 @@ std::string SearchDetails(const GateReport& report) {
       ShortList("unreached rule: ", UnreachedItems(report.coverage().rules(), IsFollowed), kAll),
       ShortList("unreached property: ", UnreachedProperties(report), kAll),
       ShortList("unreached goal: ", SkippedGoals(report), kAll),
-      ShortList("excused: ", excused, kAll), ShortList("limit: ", kLimitsOfEverySearch, kAll),
+      ShortList("excused: ", excused, kAll), ShortList("", NotesOnLimits(report), kAll),
       report.quick() ? SkippedText(report) : "", BoundsText(report),
       SummaryLine(
           "executed",
@@ -596,7 +619,7 @@ std::string GateText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
   std::string text = options.verbose ? SearchDetails(report) : "";
   absl::StrAppend(&text, ViolationsText(result, options), HolesText(result, options),
-                  ChangesText(result, options), "verdict: ", GateVerdict(report),
+                  ChangesText(result, options), GateVerdict(report),
                   result.has_shard() ? "; this is only one shard\n" : "\n",
                   GuaranteesText(report, options), ProblemsText(result, options),
                   AdmittedText(result, options), SearchedText(report), DroppedText(result));
@@ -604,7 +627,7 @@ std::string GateText(const Result& result, GateTextOptions options) {
   // Gaps and assumptions qualify a guarantee that holds, and would only distract from a failure.
   const bool has_failed = report.verdict() == kUnreadable || report.verdict() == kUndecided;
   if (!has_failed || options.verbose)
-    absl::StrAppend(&text, LeftOutText(report), AssumptionsText(result, options));
+    absl::StrAppend(&text, LimitsText(report), AssumptionsText(result, options));
   return text;
 }
 

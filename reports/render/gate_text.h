@@ -30,7 +30,7 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options);
 // current design passes. The gravest violation and its trace precede them.
 std::string GateText(const Result& result, GateTextOptions options = {});
 
-// Returns a note for each item of the verdict's `left out` line, for the other formats.
+// Returns a line for each thing that the search has left out, for --verbose, JSON and HTML.
 std::vector<std::string> NotesOnLimits(const GateReport& report);
 
 // Returns the lines of one changed convention.

@@ -50,7 +50,7 @@ SCRIPTS = 'what_if { rule: "work-on-a-claim" before: "job-created Apply"\n scrip
 
 
 @pytest.mark.parametrize("name, text, code, message", [
-    ("a.scripts", SCRIPTS % "has claim", 0, "verdict: readable"),
+    ("a.scripts", SCRIPTS % "has claim", 0, "passed: every crash window is readable"),
     ("a.scripts", SCRIPTS % "no claim", 1, "more/a.scripts:2"),
     ("a.scripts", SCRIPTS % "no status.clam", 2, "more/a.scripts:2: "),
     ("a.scripts", "faults_max: 2", 2, "more/a.scripts: expected only what_if and"),
@@ -104,7 +104,8 @@ def test_a_loss_that_the_reference_run_announces_is_no_violation(gate):
 
 def test_a_pass_names_the_checks_that_it_left_out(gate):
     printed = " ".join(gate.report(0, "gate --quick schema-always").split())
-    assert "the regressions, the durable-write table, the generated pages, coverage" in printed
+    assert "the regressions, the durable-write table, the generated pages or coverage" in printed
+    printed = gate.report(0, "gate --quick schema-always --verbose")
     assert re.search(r"checking for lost writes in \d+ runs", printed), printed
 
 

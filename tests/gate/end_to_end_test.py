@@ -50,4 +50,4 @@ def test_the_lifecycle_passes_in_shards(stopgap):
     for shard in (1, 2):
         stopgap.report(0, f"gate schema-always migration-always --exhaustive --shard {shard}/2 "
                        f"--json {shard}.json")
-    assert "verdict: readable" in stopgap.report(0, "merge 1.json 2.json")
+    assert "passed: every crash window is readable" in stopgap.report(0, "merge 1.json 2.json")

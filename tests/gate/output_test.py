@@ -31,19 +31,18 @@ def assert_is_a_summary_of_a_quick_gate(printed):
     assert len(printed.splitlines()) <= 19, printed
     assert max(map(len, printed.splitlines())) <= 100, printed
     for line in (r"searched: \d+ scenarios",
-                 r"left out: .*most combinations of faults; the end of \d+ long runs; "
-                 r".*checking the regressions, the durable-write table.* "
-                 r"\d+ of \d+ lifecycle rules",
+                 r"limits: Most combinations of faults were not tried. This run did not check the "
+                 r"regressions, the durable-write table.* See docs/gate/limits.md",
                  r"assumes: .* \d+ assumptions, such as .* `stopgap explain assumptions`"):
         assert re.search(line, " ".join(printed.split())), printed
-    assert not re.search(r"\*|excused|clocks-agree", printed), printed
+    assert not re.search(r"\*|excused|clocks-agree|lost write", printed), printed
 
 
 @pytest.mark.nightly
 def test_the_quick_gate_prints_what_the_readme_says_and_counts_what_it_left_out(gate):
-    printed = gate.report(0, "gate --quick")
+    printed = gate.report(0, "gate --quick --json r.json")
     assert printed.startswith(quick_gate_in_readme()), printed
-    assert not re.search(r"of\s+\d+\s+writes", printed)
+    assert not re.search(r"of \d+ writes", (gate.directory / "r.json").read_text())
     assert_is_a_summary_of_a_quick_gate(printed)
 
 
@@ -71,6 +70,8 @@ def test_every_report_lists_what_was_not_checked(gate):
     files = [(gate.directory / name).read_text() for name in ("json", "html")]
     for report in (" ".join(printed.split()), *files):
         assert "in 2 scenarios unless the write is new" in report
+        assert re.search(r"left out: the end of \d+ long runs", report)
+        assert re.search(r"\d+ of \d+ lifecycle rules", report)
         assert "limit: RBAC is not checked" in report
 
 

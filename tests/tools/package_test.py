@@ -28,7 +28,7 @@ def root(module_directory, static_stopgap, static_gate, static_try, static_trace
 def test_the_gate_runs_without_root(root, directory):
     directory.chmod(0o777)
     for arguments, expected in (
-            ("gate migration-always --faults-max 1", "verdict: readable"),
+            ("gate migration-always --faults-max 1", "passed: every crash window is readable"),
             ("gate schema-always --faults-max 1 --exchange mark,create --shard 1/1 --json 1",
              "VIOLATION 1"),
             ("merge 1", "VIOLATION 1"),
