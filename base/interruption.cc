@@ -12,9 +12,9 @@ volatile std::sig_atomic_t interrupted = 0;
 volatile std::sig_atomic_t* InstallInterruptHandler() {
   struct sigaction action = {};
   action.sa_handler = [](int) { interrupted = 1; };
+  sigaction(SIGTERM, &action, nullptr);
   action.sa_flags = SA_RESETHAND;
   sigaction(SIGINT, &action, nullptr);
-  sigaction(SIGTERM, &action, nullptr);
   return &interrupted;
 }
 

@@ -7,8 +7,9 @@
 
 namespace base {
 
-// Installs the handlers and returns a flag that becomes nonzero on either signal. A second signal
-// of the same kind terminates the process.
+// Installs the handlers and returns a flag that becomes nonzero on either signal. A second SIGINT,
+// as from Ctrl-C, terminates the process. A second SIGTERM does not: `timeout` and CI systems send
+// one to the process and another to its group.
 volatile std::sig_atomic_t* InstallInterruptHandler();
 
 }  // namespace base

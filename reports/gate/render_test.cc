@@ -158,7 +158,8 @@ TEST(ResultTest, ShowsTheRiskAndCollapsesSecondaryProblems) {
   report.add_stale("one row");
   report.add_stale("another row");
   EXPECT_EQ(ResultOf(report).problems_size(), 2);
-  report.add_causes()->set_risk("SQL may run twice");
+  report.add_causes()->set_number(1);
+  report.mutable_causes(0)->set_risk("SQL may run twice");
   const Result outcome = ResultOf(report);
   EXPECT_EQ(outcome.problems_size(), 1);
   EXPECT_TRUE(absl::StrContains(RenderMarkdown(outcome), "SQL may run twice"));

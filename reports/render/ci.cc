@@ -37,11 +37,17 @@ std::string AnnotatedSource(const CauseReport& cause) {
   return source.empty() ? cause.input_file() : source;
 }
 
-// Returns the details of a cause as "label: text" lines.
-std::vector<std::string> ShortText(const CauseReport& cause) {
-  std::vector<std::string> lines;
-  for (const Detail& detail : DetailsOf(cause)) lines.push_back(detail.label + ": " + detail.text);
-  return lines;
+// Returns the details that the terminal shows of a cause, as "label: text" lines.
+std::string DetailLines(const Result& result, const CauseReport& cause) {
+  return absl::StrJoin(result.has_gate() ? MainDetailsOf(cause) : DetailsOf(cause), "\n",
+                       [](std::string* text, const Detail& detail) {
+                         absl::StrAppend(text, detail.label, ": ", detail.text);
+                       });
+}
+
+// Returns the text that qualifies the verdict.
+std::string NoticeText(const Result& result) {
+  return result.has_gate() ? VerdictText(result) : absl::StrJoin(NoticesOf(result), "\n");
 }
 
 std::vector<std::string> InconclusiveLines(const Result& result) {
@@ -87,8 +93,13 @@ std::string TestCase(const Result& result, const Check& check) {
     if (check.cause().empty() || cause.number() != check.cause(0)) continue;
     message = cause.title();
     type = cause.property();
-    body =
-        absl::StrCat(absl::StrJoin(ShortText(cause), "\n"), "\n\n", TimelineText(cause.timeline()));
+    body = result.has_gate()
+               ? StoryText(cause)
+               : absl::StrCat(DetailLines(result, cause), "\n\n", TimelineText(cause.timeline()));
+  }
+  for (const ChangeReport& change : result.gate().changes()) {
+    if (check.status() == Check::changed && check.message() == ChangeLine(change))
+      body = ChangeText(change);
   }
   return absl::StrCat(text, ">\n      <failure type=\"", Xml(type), "\" message=\"", Xml(message),
                       "\">", Xml(body), "</failure>\n    </testcase>\n");
@@ -102,9 +113,10 @@ struct Counts {
     errors += check.status() == Check::incomplete ? 1 : 0;
     skipped += check.status() == Check::skipped ? 1 : 0;
   }
+  // Omits `skipped`, which Jenkins's schema allows on a suite but not on the root.
   std::string Text() const {
     return absl::StrCat("tests=\"", tests, "\" failures=\"", failures, "\" errors=\"", errors,
-                        "\" skipped=\"", skipped, "\" time=\"0\"");
+                        "\" time=\"0\"");
   }
 };
 
@@ -143,12 +155,11 @@ std::string FingerprintOf(const CauseReport& cause) {
                       first.source().empty() ? cause.title() : first.function());
 }
 
-sarif::Result SarifResult(const CauseReport& cause) {
+sarif::Result SarifResult(const CauseReport& cause, const std::string& details) {
   sarif::Result result;
   result.set_rule_id(cause.property());
   result.set_level("error");
-  result.mutable_message()->set_text(
-      absl::StrCat(cause.title(), "\n", absl::StrJoin(ShortText(cause), "\n")));
+  result.mutable_message()->set_text(absl::StrCat(cause.title(), "\n", details));
   const PlaceReport first = FirstPlaceOf(cause);
   *result.add_locations() = LocationOf(AnnotatedSource(cause), first.what());
   for (const PlaceReport& place : cause.where()) {
@@ -218,16 +229,16 @@ std::string RenderJunit(const Result& result) {
     groups[check.group()].Add(check);
     cases[check.group()] += TestCase(result, check);
   }
-  if (const std::vector<std::string> notices = NoticesOf(result); !notices.empty()) {
+  if (const std::string notice = NoticeText(result); !notice.empty()) {
     if (order.empty()) order.push_back(result.command());
-    absl::StrAppend(&cases[order[0]], "    <system-out>", Xml(absl::StrJoin(notices, "\n")),
-                    "</system-out>\n");
+    absl::StrAppend(&cases[order[0]], "    <system-out>", Xml(notice), "</system-out>\n");
   }
   std::string text = absl::StrCat("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"",
                                   Xml(result.command()), "\" ", all.Text(), ">\n");
   for (const std::string& group : order) {
-    absl::StrAppend(&text, "  <testsuite name=\"", Xml(group), "\" ", groups[group].Text(), ">\n",
-                    cases[group], "  </testsuite>\n");
+    absl::StrAppend(&text, "  <testsuite name=\"", Xml(group), "\" ", groups[group].Text(),
+                    " skipped=\"", groups[group].skipped, "\">\n", cases[group],
+                    "  </testsuite>\n");
   }
   return text + "</testsuites>\n";
 }
@@ -242,7 +253,7 @@ std::string RenderSarif(const Result& result) {
   driver->set_version(base::kVersion);
   std::set<std::string> rules;
   for (const CauseReport& cause : result.causes()) {
-    *run->add_results() = SarifResult(cause);
+    *run->add_results() = SarifResult(cause, DetailLines(result, cause));
     if (!rules.insert(cause.property()).second) continue;
     sarif::Rule* rule = driver->add_rules();
     rule->set_id(cause.property());
@@ -286,19 +297,19 @@ std::string RenderSarif(const Result& result) {
 }
 
 std::string RenderMarkdown(const Result& result) {
-  std::string text =
-      absl::StrCat("## ", result.command(), ": ", result.verdict(), "\n\n",
-                   MarkdownText(result.headline()), "\n\n", FiguresText(result.figures()), "\n");
-  const std::string guarantees =
-      result.has_gate() ? GuaranteesText(result.gate(), {.verbose = true}) : "";
-  if (!guarantees.empty()) absl::StrAppend(&text, "\n```\n", guarantees, "```\n");
-  for (const CauseReport& cause : result.causes()) AddCause(cause, text);
-  if (!result.causes().empty()) {
-    text += "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
+  const char* download =
+      result.causes().empty()
+          ? ""
+          : "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
+  std::string text = absl::StrCat("## ", result.command(), ": ");
+  if (result.has_gate()) {
+    return absl::StrCat(text, result.verdict() == kReadable ? "passed" : result.verdict(),
+                        "\n\n````text\n", GateText(result), "````\n", download);
   }
-  google::protobuf::RepeatedPtrField<std::string> changes;
-  for (const ChangeReport& change : result.gate().changes()) changes.Add(ChangeLine(change));
-  AddList("**Changed conventions**", changes, text);
+  absl::StrAppend(&text, result.verdict(), "\n\n", MarkdownText(result.headline()), "\n\n",
+                  FiguresText(result.figures()), "\n");
+  for (const CauseReport& cause : result.causes()) AddCause(cause, text);
+  text += download;
   AddList("**Inconclusive**", result.inconclusive(), text);
   AddList("**Other problems**", result.problems(), text);
   AddList("**Not checked**", result.incomplete(), text);
@@ -316,7 +327,7 @@ std::string RenderGitHubAnnotations(const Result& result) {
     if (!file.empty()) absl::StrAppend(&where, "file=", CommandProperty(file), ",");
     if (line > 0) absl::StrAppend(&where, "line=", line, ",");
     absl::StrAppend(&text, "::error ", where, "title=", CommandProperty(cause.title()),
-                    "::", CommandValue(absl::StrJoin(ShortText(cause), "\n")), "\n");
+                    "::", CommandValue(DetailLines(result, cause)), "\n");
   }
   for (const ChangeReport& change : result.gate().changes()) {
     absl::StrAppend(&text, "::warning file=", CommandProperty(FileToEdit(change)),
@@ -329,9 +340,8 @@ std::string RenderGitHubAnnotations(const Result& result) {
     absl::StrAppend(&text, "::error title=stopgap::", CommandValue(line), "\n");
   }
   // One annotation for all, because GitHub shows only ten notices per step.
-  if (const std::vector<std::string> notices = NoticesOf(result); !notices.empty()) {
-    absl::StrAppend(&text, "::notice title=stopgap::", CommandValue(absl::StrJoin(notices, "\n")),
-                    "\n");
+  if (const std::string notice = NoticeText(result); !notice.empty()) {
+    absl::StrAppend(&text, "::notice title=stopgap::", CommandValue(notice), "\n");
   }
   return text;
 }

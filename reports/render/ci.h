@@ -1,5 +1,5 @@
-// Renders a Result in the formats that CI systems display. Each format includes the causes, the
-// masked fields and the notes.
+// Renders a Result in the formats that CI systems display. For the gate, they show the text of
+// gate_text.h. For `try`, each includes the causes, the masked fields and the notes.
 
 #ifndef REPORTS_RENDER_CI_H_
 #define REPORTS_RENDER_CI_H_
@@ -17,8 +17,8 @@ std::string RenderJunit(const Result& result);
 // and with the trace as a code flow. Notices become tool execution notifications.
 std::string RenderSarif(const Result& result);
 
-// Returns Markdown for a job summary or pull request: the verdict, then each cause with its trace
-// collapsed.
+// Returns Markdown for a job summary or pull request. That of `try` has the verdict, then each
+// cause with its trace collapsed.
 std::string RenderMarkdown(const Result& result);
 
 // Returns GitHub Actions workflow commands (::error, ::notice) to print on standard output.

@@ -200,17 +200,16 @@ std::string TermsText(const std::string& story) {
                          absl::StrJoin(others, ", "));
 }
 
+std::string TagOf(const CauseReport& cause) { return absl::StrCat("VIOLATION ", cause.number()); }
+
 std::string ViolationsText(const Result& result, GateTextOptions options) {
   std::string text;
   for (const CauseReport& cause : result.causes()) {
-    const std::string tag = absl::StrCat("VIOLATION ", cause.number());
     if (options.verbose) {
-      absl::StrAppend(&text, CauseText(tag, cause, DetailsOf(cause)), "\n",
+      absl::StrAppend(&text, CauseText(TagOf(cause), cause, DetailsOf(cause)), "\n",
                       TimelineText(cause.timeline()));
     } else if (cause.number() == 1) {
-      const std::string story = absl::StrCat(CauseText(tag, cause, MainDetailsOf(cause)), "\n",
-                                             ShortTimelineText(cause.timeline()));
-      absl::StrAppend(&text, story, TermsText(story));
+      text += StoryText(cause);
     }
   }
   return text.empty() ? ""
@@ -545,41 +544,8 @@ std::string DroppedText(const Result& result) {
   return text;
 }
 
-}  // namespace
-
-std::vector<std::string> NotesOnLimits(const GateReport& report) {
-  std::vector<std::string> notes;
-  for (const std::string& gap : GapsOfSearch(report)) notes.push_back("left out: " + gap);
-  for (const char* limit : kLimitsOfEverySearch) notes.push_back(absl::StrCat("limit: ", limit));
-  return notes;
-}
-
-std::string ChangeText(const ChangeReport& change) {
-  std::string declaration;
-  for (const absl::string_view line : absl::StrSplit(change.declaration(), '\n', absl::SkipEmpty()))
-    absl::StrAppend(&declaration, "      ", line, "\n");
-  return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n",
-                      "  was         ", change.was(), "\n", "  now         ", change.now(), "\n",
-                      change.seen_in().empty() ? "" : "  seen in     " + change.seen_in() + "\n",
-                      "  if intended edit ", change.edit(), "\n", declaration);
-}
-
-std::string ScenarioHeading() {
-  return absl::StrFormat("%-9s  %-35s  %6s  %8s  %8s  %9s  %8s  %s\n", "family", "scenario",
-                         "writes", "stops", "states", "passes", "recovery", "verdict");
-}
-
-std::string ScenarioLine(const ScenarioReport& scenario) {
-  if (!scenario.error().empty()) {
-    return absl::StrFormat("%-9s  %-35s  could not be run: %s\n", scenario.family(),
-                           scenario.scenario(), scenario.error());
-  }
-  return absl::StrFormat("%-9s  %-35s  %6d  %8d  %8d  %9d  %8d  %s, %s\n", scenario.family(),
-                         scenario.scenario(), scenario.durable_writes(), scenario.stops(),
-                         scenario.states(), scenario.passes(), scenario.longest_recovery_steps(),
-                         scenario.verdict(), scenario.covers());
-}
-
+// Returns one line for each guarantee about which the search says something. With `verbose`, the
+// assumptions that it depends on follow each.
 std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
   std::string text;
   bool is_decided = true;
@@ -615,11 +581,51 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
   return text + "\n";
 }
 
-std::string GateText(const Result& result, GateTextOptions options) {
+}  // namespace
+
+std::vector<std::string> NotesOnLimits(const GateReport& report) {
+  std::vector<std::string> notes;
+  for (const std::string& gap : GapsOfSearch(report)) notes.push_back("left out: " + gap);
+  for (const char* limit : kLimitsOfEverySearch) notes.push_back(absl::StrCat("limit: ", limit));
+  return notes;
+}
+
+std::string ChangeText(const ChangeReport& change) {
+  std::string declaration;
+  for (const absl::string_view line : absl::StrSplit(change.declaration(), '\n', absl::SkipEmpty()))
+    absl::StrAppend(&declaration, "      ", line, "\n");
+  return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n",
+                      "  was         ", change.was(), "\n", "  now         ", change.now(), "\n",
+                      change.seen_in().empty() ? "" : "  seen in     " + change.seen_in() + "\n",
+                      "  if intended edit ", change.edit(), "\n", declaration);
+}
+
+std::string ScenarioHeading() {
+  return absl::StrFormat("%-9s  %-35s  %6s  %8s  %8s  %9s  %8s  %s\n", "family", "scenario",
+                         "writes", "stops", "states", "passes", "recovery", "verdict");
+}
+
+std::string ScenarioLine(const ScenarioReport& scenario) {
+  if (!scenario.error().empty()) {
+    return absl::StrFormat("%-9s  %-35s  could not be run: %s\n", scenario.family(),
+                           scenario.scenario(), scenario.error());
+  }
+  return absl::StrFormat("%-9s  %-35s  %6d  %8d  %8d  %9d  %8d  %s, %s\n", scenario.family(),
+                         scenario.scenario(), scenario.durable_writes(), scenario.stops(),
+                         scenario.states(), scenario.passes(), scenario.longest_recovery_steps(),
+                         scenario.verdict(), scenario.covers());
+}
+
+std::string StoryText(const CauseReport& cause) {
+  const std::string story = absl::StrCat(CauseText(TagOf(cause), cause, MainDetailsOf(cause)), "\n",
+                                         ShortTimelineText(cause.timeline()));
+  return absl::StrCat(absl::StripLeadingAsciiWhitespace(story), TermsText(story));
+}
+
+std::string VerdictText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
-  std::string text = options.verbose ? SearchDetails(report) : "";
-  absl::StrAppend(&text, ViolationsText(result, options), HolesText(result, options),
-                  ChangesText(result, options), GateVerdict(report),
+  std::string text;
+  absl::StrAppend(&text, GateVerdict(report),
                   result.has_shard() ? "; this is only one shard\n" : "\n",
                   GuaranteesText(report, options), ProblemsText(result, options),
                   AdmittedText(result, options), SearchedText(report), DroppedText(result));
@@ -629,6 +635,12 @@ std::string GateText(const Result& result, GateTextOptions options) {
   if (!has_failed || options.verbose)
     absl::StrAppend(&text, LimitsText(report), AssumptionsText(result, options));
   return text;
+}
+
+std::string GateText(const Result& result, GateTextOptions options) {
+  return absl::StrCat(options.verbose ? SearchDetails(result.gate()) : "",
+                      ViolationsText(result, options), HolesText(result, options),
+                      ChangesText(result, options), VerdictText(result, options));
 }
 
 }  // namespace reports

@@ -1,5 +1,5 @@
 // Renders the result of `gate` as plain text. The text contains no wall-clock measurements, so
-// equal results produce identical bytes.
+// equal results produce identical bytes. The formats of ci.h show the same text.
 //
 // See: docs/gate/guide.md#reading-the-verdict.
 
@@ -22,12 +22,14 @@ struct GateTextOptions {
   bool verbose = false;
 };
 
-// Returns one line for each guarantee about which the search says something. With `verbose`, the
-// assumptions that it depends on follow each.
-std::string GuaranteesText(const GateReport& report, GateTextOptions options);
+// Returns a violation with its short trace and its terms, on about one screen.
+std::string StoryText(const CauseReport& cause);
 
 // Returns the verdict, the guarantees and the extent of the search, in about 15 lines if the
-// current design passes. The gravest violation and its trace precede them.
+// current design passes.
+std::string VerdictText(const Result& result, GateTextOptions options = {});
+
+// Returns the whole report: the story of the gravest violation, the other findings and the verdict.
 std::string GateText(const Result& result, GateTextOptions options = {});
 
 // Returns a line for each thing that the search has left out, for --verbose, JSON and HTML.

@@ -60,7 +60,7 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
     formats = ("json", "junit", "sarif", "summary", "html")
     gate.report(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
     for name in formats:
-        assert "quick search" in (gate.directory / name).read_text(), name
+        assert "only a sample of the faults" in (gate.directory / name).read_text(), name
     gate.report(2, "gate --quick --drop-assumption job-runs-once")
     assert "only one shard" in gate.report(0, "gate schema-always --shard 2/2 --json s")
 

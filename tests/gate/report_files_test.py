@@ -10,6 +10,7 @@ import signal
 import subprocess
 import time
 import types
+from xml.etree import ElementTree
 
 import pytest
 
@@ -77,8 +78,26 @@ class TestFiles:
         whole = gate.call("merge", "part.json", GITHUB_ACTIONS="true")
         assert "::error file=lifecycle/" in whole.stdout
 
-    def test_summary_has_a_heading_for_each_cause(self, failing):
-        assert f"### 1. {self.title(failing)}" in (failing.directory / "gate.md").read_text()
+    def test_the_summary_and_junit_have_the_words_of_the_terminal(self, failing):
+        import junitparser
+
+        terminal = failing.output.partition("::error")[0]
+        assert terminal.startswith(f"VIOLATION 1  {self.title(failing)}")
+        summary = (failing.directory / "gate.md").read_text()
+        assert terminal in summary
+        assert len(summary.split()) <= len(terminal.split()) + 20, summary
+        suite, *_ = junitparser.JUnitXml.fromfile(str(failing.directory / "gate.xml"))
+        case, = suite
+        verdict = ElementTree.parse(failing.directory / "gate.xml").find(".//system-out").text
+        assert f"{case.result[0].text}\n{verdict}" == terminal
+
+    def test_junit_has_only_the_attributes_that_jenkins_allows(self, failing):
+        # See junit-10.xsd of Jenkins's xUnit plugin.
+        counts = {"name", "tests", "failures", "errors", "time"}
+        allowed = {"testsuites": counts, "testsuite": counts | {"skipped"}, "system-out": set(),
+                   "testcase": {"name", "classname", "time"}, "failure": {"type", "message"}}
+        for element in ElementTree.parse(failing.directory / "gate.xml").iter():
+            assert set(element.attrib) <= allowed[element.tag], element.tag
 
     def test_a_violation_outranks_a_write_error(self, gate):
         run = gate.call(*FAILING, "--junit", "/dev/full")
@@ -98,7 +117,9 @@ class TestInterrupt:
             for line in gate.stdout:
                 if "readable" in line:
                     break
-            gate.send_signal(signal.SIGTERM)
+            for _ in range(2):  # `timeout` signals the process, and then its group.
+                gate.send_signal(signal.SIGTERM)
+                time.sleep(0.002)
             output = gate.stdout.read()
             assert gate.wait() == 3, output
         assert "not explored because the run was interrupted" in output
