@@ -13,7 +13,7 @@ namespace gate {
 namespace {
 
 std::string OutOfDate(const std::string& path) {
-  return absl::StrCat(path, " is out of date; run ./stopgap gate --quick --write");
+  return absl::StrCat(path, " is out of date; run ./stopgap table --write");
 }
 
 }  // namespace

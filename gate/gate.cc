@@ -12,13 +12,11 @@
 #include "base/files.h"
 #include "base/interruption.h"
 #include "base/status_macros.h"
-#include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/finish.h"
 #include "gate/follow_up.h"
 #include "gate/regressions.h"
 #include "gate/swarm.h"
-#include "gate/table.h"
 #include "model/catalog/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
@@ -269,15 +267,6 @@ void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
   if (report.skipped() > 0) report.set_whole(false);
 }
 
-// Returns the exit code of the table's own search.
-absl::StatusOr<int> WritePages(const GateOptions& options) {
-  if (!options.explore.quiet) std::fputs("stopgap: regenerating the pages in docs/\n", stderr);
-  RETURN_IF_ERROR(WriteReferencePages());
-  TableOptions table;
-  table.write = true;
-  return RunTable(table);
-}
-
 }  // namespace
 
 absl::StatusOr<int> RunGate(const GateOptions& options) {
@@ -286,10 +275,6 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
   RETURN_IF_ERROR(PlanRegressions(report, shard));
   RETURN_IF_ERROR(CheckGateFiles(options));
-  if (options.write) {
-    ASSIGN_OR_RETURN(const int code, WritePages(options));
-    if (code != base::kExitOk) return code;
-  }
   request.deadline = absl::Now() + options.time_budget;
   request.interrupted = base::InstallInterruptHandler();
   ReplayRegressions(request, report);
@@ -308,7 +293,7 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
                      .outputs = options.outputs,
                      .shard = shard,
                      .verbose = options.verbose,
-                     .writes_order = options.write,
+                     .writes_order = options.write_sizes,
                      .parallel = request.parallel,
                      .keep_going = [&] { return !request.IsInterrupted(); }},
                     std::move(report));

@@ -28,7 +28,7 @@ struct ExploreOptions {
 struct GateOptions {
   ExploreOptions explore;
   bool verbose = false;
-  bool write = false;  // Regenerate the pages before the search.
+  bool write_sizes = false;  // See order.h.
   bool fail_fast = false;
   bool exhaustive = false;
   std::optional<uint32_t> swarm;  // The number of random walks, which replace the scenarios.
@@ -70,7 +70,7 @@ struct TableOptions {
   bool all = false;
   std::string example;  // The id of a row.
   std::string format = "markdown";
-  bool write = false;  // Set by `gate --write`.
+  bool write = false;  // Regenerate all pages in docs/.
   bool check = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
 };

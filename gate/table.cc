@@ -129,6 +129,7 @@ absl::StatusOr<int> RunTable(const TableOptions& options) {
     RETURN_IF_ERROR(CheckRowId(options.example, request));
     RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   }
+  if (options.write) RETURN_IF_ERROR(WriteReferencePages());
   const absl::StatusOr<model::TableGraphs> graphs =
       ExploreInWorkers(request, model::ScenariosOfTable(request), kDefaultWorkers);
   const bool is_incomplete =

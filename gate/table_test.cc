@@ -80,7 +80,7 @@ TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
   const std::vector<std::string> lines = absl::StrSplit(output, '\n', absl::SkipEmpty());
   EXPECT_THAT(lines, ElementsAre(HasSubstr("durable-writes.md is out of date"),
                                  HasSubstr("now: | `dispatchStarted`")))
-      << "if the change is intended, run ./stopgap gate --quick --write";
+      << "if the change is intended, run ./stopgap table --write";
 }
 
 TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {

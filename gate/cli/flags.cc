@@ -45,10 +45,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   command.AddSwitch(
       "--verbose", options.verbose,
       "Also list every scenario, the coverage, the limits and the trace of every violation");
-  command
-      .AddSwitch("--write", options.write,
-                 "First regenerate the tables and reference pages in docs/")
-      .Excludes("--shard");
+  command.ExplainAbsence("--write", "`stopgap table --write` regenerates the pages in docs/");
 
   command.StartGroup("Search");
   command.AddSwitch("--exhaustive", options.exhaustive,
@@ -83,13 +80,18 @@ void AddGate(const Parser& parser, Invocation& parsed) {
           "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
       .Excludes("--swarm")
       .Excludes("--quick");
-  command
-      .AddText(
-          "--exchange", "A,B", options.exchange,
-          "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
-          "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record")
-      .Excludes("--write");
-  AddDesign(command, options.explore.design).Excludes("--exchange").Excludes("--write");
+  command.AddText(
+      "--exchange", "A,B", options.exchange,
+      "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
+      "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");
+  AddDesign(command, options.explore.design).Excludes("--exchange");
+  const Flag write_sizes = command.AddSwitch(
+      "--write-sizes", options.write_sizes,
+      "After a full gate, record the scenarios' sizes, which order them and balance the shards");
+  for (const char* flag : {"SCENARIO", "--shard", "--exhaustive", "--faults-max", "--quick",
+                           "--swarm", "--drop-assumption", "--exchange", "--design"}) {
+    write_sizes.Excludes(flag);
+  }
 
   AddOutputs(command, options.outputs, options.schedule_dir);
 
@@ -137,8 +139,12 @@ void AddTable(const Parser& parser, Invocation& parsed) {
   AddScheduleDir(command, options.schedule_dir);
   const Flag check = command.AddSwitch("--check", options.check,
                                        "Only verify that the tables in docs/ are up to date");
+  const Flag write = command.AddSwitch("--write", options.write,
+                                       "Regenerate the tables and the reference pages in docs/");
+  write.Excludes("--check");
   for (const char* flag : {"--all", "--format", "--example", "--design"}) {
     check.Excludes(flag);
+    write.Excludes(flag);
   }
 }
 

@@ -33,7 +33,9 @@ TEST(FlagsTest, ScenariosAreRepeatable) {
 TEST(FlagsTest, ExplainsInvalidInput) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "expected a command"},
-      {"gate --write --design older", "excludes"},
+      {"table --write --design older", "excludes"},
+      {"gate --write-sizes schema-always", "excludes"},
+      {"gate --quick --write", "`stopgap table --write` regenerates"},
       {"gates", "did you mean gate?"},
       {"gate --paralel 2", "did you mean --parallel?"},
       {"gate --parallel 1 --parallel 2", "--parallel"},

@@ -122,13 +122,12 @@ Deviation Deviation::Decode(absl::string_view text) {
 }
 
 Deviation DeviationOf(const NewWrite& write) {
-  return {
-      .subject = "a new durable write at " + absl::StrJoin(write.sources, " and "),
-      .was = "",
-      .now = DescribeNewWrite(write),
-      .edit = "model/catalog/declared_writes.cc: add this, then run ./stopgap gate --quick --write",
-      .sources = {write.sources.begin(), write.sources.end()},
-      .declaration = DeclarationOf(write)};
+  return {.subject = "a new durable write at " + absl::StrJoin(write.sources, " and "),
+          .was = "",
+          .now = DescribeNewWrite(write),
+          .edit = "model/catalog/declared_writes.cc: add this, then run ./stopgap table --write",
+          .sources = {write.sources.begin(), write.sources.end()},
+          .declaration = DeclarationOf(write)};
 }
 
 }  // namespace model

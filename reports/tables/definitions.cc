@@ -259,7 +259,7 @@ void DefineWindows(std::vector<DefinedName>& names) {
 std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedName>& names) {
   std::string text =
       absl::StrCat("# ", page.title, "\n\n", page.introduction, "\n\nGenerated from ", page.sources,
-                   " by `./stopgap gate --write`.\n");
+                   " by `./stopgap table --write`.\n");
   std::string topic;
   for (const DefinedName& one : names) {
     if (one.page != page.path) continue;

@@ -194,6 +194,7 @@ def test_the_guide_to_adding_a_write(directory):
     for name in ("docs", "scenarios"):
         shutil.copytree(TREE / name, checkout / name)
     declared.report(4, "table --check", checkout)
-    declared.report(0, "gate migration-always --write", checkout)
+    declared.report(0, "table --write", checkout)
+    declared.report(0, "gate migration-always", checkout)
     row = re.search(r"^\| `receipt-written`.*", GUIDE, re.MULTILINE)[0]
     assert row in (checkout / "docs/gate/durable-writes.md").read_text()

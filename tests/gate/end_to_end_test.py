@@ -21,7 +21,7 @@ def stopgap(stopgap_program, gate_program, directory):
 # It takes the longest, so it starts first.
 def test_the_table_is_the_checked_in_one(stopgap):
     assert stopgap.report(0, "table") == (TREE / "docs/gate/durable-writes.md").read_text(
-        "utf-8"), "if the change is intended, run ./stopgap gate --quick --write"
+        "utf-8"), "if the change is intended, run ./stopgap table --write"
 
 
 def test_a_planted_bug_is_found_and_replayed(stopgap):
