@@ -15,8 +15,8 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/conditions.h"
-#include "lifecycle/migration/inputs.h"
 #include "lifecycle/dispatch/unconfirmed_apply.h"
+#include "lifecycle/migration/inputs.h"
 #include "lifecycle/migration/plan.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/schema/plan_object.h"
@@ -265,14 +265,13 @@ absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan
   RETURN_IF_ERROR(Unedited(schema));
   const std::string& namespace_ = schema.metadata().namespace_();
   const api::PlanRecord& record = schema.status().plan();
-  RETURN_IF_ERROR(
-      Permitted(rules::ApprovalRequired({.family = rules::Family::kSchema,
-                                         .policy = schema.spec().policy().apply(),
-                                         .destructive = record.destructive(),
-                                         .privilege_changes = record.privilege_changes_size() > 0,
-                                         .repeats_apply =
-                                             dispatch::WouldRepeatApply(schema.status())}),
-                record.has_approval()));
+  RETURN_IF_ERROR(Permitted(
+      rules::ApprovalRequired({.family = rules::Family::kSchema,
+                               .policy = schema.spec().policy().apply(),
+                               .destructive = record.destructive(),
+                               .privilege_changes = record.privilege_changes_size() > 0,
+                               .repeats_apply = dispatch::WouldRepeatApply(schema.status())}),
+      record.has_approval()));
   if (!PolicyHolds(plan.spec(), schema.spec().desired().verification_policy_from(), namespace_,
                    reader)) {
     return Refused("the verification policy no longer matches the plan");

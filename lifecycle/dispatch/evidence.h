@@ -91,7 +91,7 @@ struct PodEvidence {
   // why it has failed.
   std::string why_not_started;
   std::string why_failed;
-  bool all_stopped = true;          // Every Pod counted has stopped.
+  bool all_stopped = true;  // Every Pod counted has stopped.
 
   // Returns whether there is exactly one valid Pod, and its executor terminated or was refused.
   bool ExecutorEndProven() const {

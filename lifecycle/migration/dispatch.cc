@@ -118,8 +118,9 @@ StepResult MigrationDispatch::AuthorizeApproval() {
     case rules::ConsumeStep::kWriteConsumed:
       return std::nullopt;
     case rules::ConsumeStep::kRetire:
-      return pass_.policy().keeps_plan_of_invalid_approval ? DiscardAndWaitForDecision(pass_.IntervalMs(), pass_)
-                                                           : DiscardWithPlan(pass_);
+      return pass_.policy().keeps_plan_of_invalid_approval
+                 ? DiscardAndWaitForDecision(pass_.IntervalMs(), pass_)
+                 : DiscardWithPlan(pass_);
     case rules::ConsumeStep::kError:
       break;
   }

@@ -85,7 +85,8 @@ void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationSta
 void ShowPodTrouble(const dispatch::PodTrouble& trouble, const Moment& moment,
                     api::PtahMigrationStatus& status) {
   SetCondition(api::condition::kProgressing, true,
-               trouble.message.empty() ? kWorking : trouble.reason, trouble.message, moment, status);
+               trouble.message.empty() ? kWorking : trouble.reason, trouble.message, moment,
+               status);
 }
 
 void ShowLingeringPod(absl::string_view message, const Moment& moment,

@@ -12,8 +12,8 @@
 #include "lifecycle/dispatch/driver.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/job_match.h"
-#include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/pod_trouble.h"
+#include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/job_verdict.h"
 #include "lifecycle/schema/approvals.h"
@@ -111,7 +111,8 @@ PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// A reading that cannot be dispatched keeps its claim forever, so a settlement must stop its next attempt.
+// A reading that cannot be dispatched keeps its claim forever, so a settlement must stop its next
+// attempt.
 PassResult DropSettledReading(Pass& pass) {
   pass.client().Journal("drop-a-settled-proofs-reading");
   return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus& next) {

@@ -73,8 +73,9 @@ constexpr AssumptionInfo kAssumptions[] = {
      .protects = "sql-runs-once"},
     {.assumption = sim::Assumption::kUnseenSqlIsRepeatable,
      .name = "unseen-sql-is-repeatable",
-     .statement = "If an Apply's outcome is unknown and no reading shows its effect, its SQL may be "
-                  "sent again without harm.",
+     .statement =
+         "If an Apply's outcome is unknown and no reading shows its effect, its SQL may be "
+         "sent again without harm.",
      .faults = "world { lose_logs: true }",
      .scenarios = "schema-no-effect-log-lost",
      .checked = "The log of an Apply without a visible effect is lost. The schema waits for the "

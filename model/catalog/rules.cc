@@ -811,10 +811,11 @@ constexpr Named kProofRules[] = {
     {.name = "hold-back-a-repeated-apply",
      .definition = "If an Apply has succeeded but the next reading still finds work to do, ask for "
                    "a new approval before applying that artifact again, even under `Always`.",
-     .notes = "`status.unconfirmedApply` records the success until a reading finds nothing left, "
-              "and `Ready` has the reason `ApplyHadNoEffect`. The readings go on. A new release or "
-              "another database needs no approval, and an approval from before the Apply does not "
-              "count. Drift between the Apply and its first reading looks the same, and also waits."},
+     .notes =
+         "`status.unconfirmedApply` records the success until a reading finds nothing left, "
+         "and `Ready` has the reason `ApplyHadNoEffect`. The readings go on. A new release or "
+         "another database needs no approval, and an approval from before the Apply does not "
+         "count. Drift between the Apply and its first reading looks the same, and also waits."},
     {.name = "watch-the-applys-pods",
      .migration = false,
      .definition = "In every pass of a proof, check whether an Apply Pod may still be running and "

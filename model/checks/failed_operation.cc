@@ -113,7 +113,8 @@ void PlanShowsTheLastApply(const CheckContext& context, Findings& findings) {
   }
   if (expected.empty()) return;
   findings.Expect(sim::StatusShowsError(*view.object, expected), [&] {
-    return absl::StrCat(context.Name(), ": asks for an approval without showing \"", expected, "\"");
+    return absl::StrCat(context.Name(), ": asks for an approval without showing \"", expected,
+                        "\"");
   });
 }
 

@@ -51,7 +51,7 @@ struct Moment {
 // Where an operation sends its SQL.
 struct Target {
   absl::string_view realm = {};  // Empty for a statement that has outlived its executor.
-  int32_t database = -1;  // -1 until it has connected.
+  int32_t database = -1;         // -1 until it has connected.
 };
 
 struct Executor {
@@ -109,7 +109,7 @@ struct Operation {
   bool follows_unseen_sql = false;
   // Since that Apply, a user has approved or acknowledged, or changed the release or the database.
   bool is_asked_again = false;
-  bool strays = false;       // The step sends its first SQL to another database than its plan's.
+  bool strays = false;  // The step sends its first SQL to another database than its plan's.
   Target target = {};
   // Set only if `is.is_executing`. Includes a second Pod of its own on the same database, and each
   // statement of a killed executor that can still commit.

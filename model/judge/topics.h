@@ -43,20 +43,34 @@ Topic SampledProperties;
 }
 
 // Among equally short violations, reports prefer that of the earlier topic.
-inline constexpr Topic* kTopics[] = {GuaranteedProperties,    AuthorizationInvariants,
-                                     DispatchInvariants,      StateInvariants,
-                                     DecisionInvariants,      LeaseInvariants,
-                                     OutcomeInvariants,       LifecycleInvariants,
-                                     FailedOperationInvariants, RecordInvariants,
-                                     RotationInvariants,      RealmInvariants,
-                                     RecoveryInvariants,      SummaryInvariants,
-                                     RerunInvariants,         WebhookInvariants,
-                                     JobInvariants,           PodInvariants,
-                                     ConditionInvariants,     UnknownOutcomeInvariants,
-                                     WaitInvariants,          ReadInvariants,
-                                     WriteInvariants,         VerdictInvariants,
-                                     TelemetryConventions,    WriteConventions,
-                                     PollConventions,         sampled::SampledProperties};
+inline constexpr Topic* kTopics[] = {GuaranteedProperties,
+                                     AuthorizationInvariants,
+                                     DispatchInvariants,
+                                     StateInvariants,
+                                     DecisionInvariants,
+                                     LeaseInvariants,
+                                     OutcomeInvariants,
+                                     LifecycleInvariants,
+                                     FailedOperationInvariants,
+                                     RecordInvariants,
+                                     RotationInvariants,
+                                     RealmInvariants,
+                                     RecoveryInvariants,
+                                     SummaryInvariants,
+                                     RerunInvariants,
+                                     WebhookInvariants,
+                                     JobInvariants,
+                                     PodInvariants,
+                                     ConditionInvariants,
+                                     UnknownOutcomeInvariants,
+                                     WaitInvariants,
+                                     ReadInvariants,
+                                     WriteInvariants,
+                                     VerdictInvariants,
+                                     TelemetryConventions,
+                                     WriteConventions,
+                                     PollConventions,
+                                     sampled::SampledProperties};
 
 }  // namespace model
 

@@ -1,4 +1,5 @@
-// Generates a scenario for each cell of the table of lasting failures, and the page that lists them.
+// Generates a scenario for each cell of the table of lasting failures, and the page that lists
+// them.
 //
 // See: sim/state/lasting_failure.h.
 

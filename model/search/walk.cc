@@ -152,8 +152,8 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
     }
     if (has_harm()) return false;
   }
-  failure_ = Failure{PropertyNamed(kRecoveryEnds), DescribeHang(system_, state_),
-                     moves_before, /*is_hang=*/true, is_deadlock};
+  failure_ = Failure{PropertyNamed(kRecoveryEnds), DescribeHang(system_, state_), moves_before,
+                     /*is_hang=*/true, is_deadlock};
   return false;
 }
 

@@ -18,8 +18,7 @@ bool MayReconnect(const World& world, const PodRun& run) {
   const Entry* entry = PodOf(world, run);
   if (entry == nullptr || run.state == RunState::kEnded) return false;
   const api::Pod& pod = entry->object->As<api::Pod>();
-  return !run.is_paused && pod.metadata().deletion_timestamp_ms() == 0 &&
-         !HasEnded(pod);
+  return !run.is_paused && pod.metadata().deletion_timestamp_ms() == 0 && !HasEnded(pod);
 }
 
 class NodeOffers {

@@ -27,7 +27,8 @@ bool WaitsForLock(const RunView& view) {
   if (view.run.state != RunState::kWaiting || !IsLocked(view.world, view.database)) return false;
   if (view.instructions.mutating) return true;
   // A reading fetches its artifact before it connects.
-  const bool has_artifact = !view.world.truth.registry->IsDeleted(view.instructions.artifact_digest);
+  const bool has_artifact =
+      !view.world.truth.registry->IsDeleted(view.instructions.artifact_digest);
   return view.instructions.reads && has_artifact;
 }
 

@@ -116,7 +116,8 @@ std::span<const FailureCell> FailureCells() {
     using enum FailureMode;
     std::vector<FailureCell> all;
     for (const FailingOperation& operation : kFailingOperations) {
-      for (const FailureMode mode : {kNeverStarts, kKnownError, kUnknownError, kNoResult, kNoEffect})
+      for (const FailureMode mode :
+           {kNeverStarts, kKnownError, kUnknownError, kNoResult, kNoEffect})
         all.push_back({&operation, mode});
     }
     return all;
@@ -163,9 +164,9 @@ const FailureCell* FailureWith(const World& world, const api::Key& resource,
   if (!failure.has_value() || failure->resource != resource) return nullptr;
   const FailureCell& cell = FailureCells()[failure->cell];
   if (cell.operation->follows_an_apply && world.truth.apply_claims == 0) return nullptr;
-  const bool has_same_inputs = inputs.artifact_digest == failure->artifact_digest &&
-                               !inputs.has_corrected_settings &&
-                               (inputs.secret == failure->secret || !cell.operation->opens_database);
+  const bool has_same_inputs =
+      inputs.artifact_digest == failure->artifact_digest && !inputs.has_corrected_settings &&
+      (inputs.secret == failure->secret || !cell.operation->opens_database);
   return has_same_inputs ? &cell : nullptr;
 }
 

@@ -100,9 +100,10 @@ class SchemaWrite {
     fields_.Copied(claim.target(), proof.target(), "engine");
     fields_.Copied(claim.target(), spec_.target(), "url_from");
     fields_.CopiedByName(claim.source(), spec_.desired());
-    fields_.Copied(claim, spec_,
-                   "observation_dev=dev observation_lock_timeout_seconds=policy.lock_timeout_seconds "
-                   "observation_connect_timeout_seconds=execution.connect_timeout_seconds");
+    fields_.Copied(
+        claim, spec_,
+        "observation_dev=dev observation_lock_timeout_seconds=policy.lock_timeout_seconds "
+        "observation_connect_timeout_seconds=execution.connect_timeout_seconds");
   }
 
   void Rotation() {

@@ -60,8 +60,10 @@ void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& s
     setbacks.Pin("the Warnings of a run without faults", warning, "");
   setbacks.Expect("retries a reading", !writes.Has(Write::kReadingRetried));
   const std::optional<api::FramePayload> frame = LoggedFrame(pass.begin(), pass.start.claim);
-  const bool gives_up = writes.Has(Write::kClaimDiscarded) && *pass.now.phase == api::phase::kFailed;
-  setbacks.Expect("gives up a reading that has succeeded", !gives_up || !frame || frame->has_error());
+  const bool gives_up =
+      writes.Has(Write::kClaimDiscarded) && *pass.now.phase == api::phase::kFailed;
+  setbacks.Expect("gives up a reading that has succeeded",
+                  !gives_up || !frame || frame->has_error());
   setbacks.Expect("drops its snapshot", !writes.Has(Write::kSnapshotDropped));
   const bool outdated = !BindingOf(pass.start).epoch().empty() &&
                         !SameComponents(BindingOf(pass.start), *pass.process().configuration);

@@ -19,15 +19,15 @@ using sim::Act;
 
 // Actions that remove an obstacle, and are offered only while it exists. Every scenario has them,
 // so that the quiet phase also checks the recovery after the help.
-constexpr Act kHelp[] = {Act::kApprove,   Act::kAcknowledge,   Act::kResume,
-                         Act::kGrant,     Act::kRestorePolicy, Act::kFreeProjection,
-                         Act::kResumeJob, Act::kCorrectSpec,   Act::kForceDeletePod,
+constexpr Act kHelp[] = {Act::kApprove,    Act::kAcknowledge,   Act::kResume,
+                         Act::kGrant,      Act::kRestorePolicy, Act::kFreeProjection,
+                         Act::kResumeJob,  Act::kCorrectSpec,   Act::kForceDeletePod,
                          Act::kEndSession, Act::kRestoreSecret};
 
 // Everyday disruptions, which are drawn more often.
-constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspend,   Act::kEditSpec,
-                             Act::kUpgrade, Act::kReboot,           Act::kDeleteJob, Act::kDrift,
-                             Act::kRepair,  Act::kUndo};
+constexpr Act kEveryday[] = {
+    Act::kDelete, Act::kDeleteForeground, Act::kSuspend, Act::kEditSpec, Act::kUpgrade,
+    Act::kReboot, Act::kDeleteJob,        Act::kDrift,   Act::kRepair,   Act::kUndo};
 
 constexpr Act kCorrections[] = {Act::kPushTag, Act::kShipCorrection, Act::kRevertRelease,
                                 Act::kUndo};
