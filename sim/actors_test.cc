@@ -61,10 +61,12 @@ TEST(ActorsTest, OffersEveryInterruptionOfARun) {
     offered.insert(StepName(step) + " " + std::to_string(statements) + " " +
                    std::to_string(step.cost));
   }
-  EXPECT_EQ(offered,
-            (std::set<std::string>{"finish 3 0", "pause 0 1", "pause 1 1", "pause 2 1", "hard 0 1",
-                                   "hard 1 1", "hard 2 1", "hard 3 1", "grace 0 1", "grace 1 1",
-                                   "grace 2 1", "unsummarized 3 1"}));
+  // The dirty row and the record are statements too.
+  std::set<std::string> expected = {"finish 4 0", "hard 4 1", "unsummarized 4 1"};
+  for (const std::string kind : {"pause", "hard", "grace", "orphan-statement"}) {
+    for (const char* sent : {" 0 1", " 1 1", " 2 1", " 3 1"}) expected.insert(kind + sent);
+  }
+  EXPECT_EQ(offered, expected);
 }
 
 TEST(ActorsTest, OffersNoFaultThatTheScenarioForbids) {

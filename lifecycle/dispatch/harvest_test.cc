@@ -48,13 +48,14 @@ class Recorded final : public Harvest {
 
  private:
   int64_t NowMs() override { return now_ms_; }
+  const Conditions& conditions() const override { return conditions_; }
   PassResult UseFrame(const api::FramePayload&) override { return Say("frame"); }
   StepResult StandIn(const api::FrameResult&, const std::string&) override {
     if (!stands_in) return std::nullopt;
     return Say("stand-in");
   }
   PassResult Unaccounted(absl::string_view) override { return Say("unaccounted"); }
-  PassResult Retry(absl::string_view) override { return Say("retry"); }
+  PassResult Fail(absl::string_view) override { return Say("fail"); }
   PassResult Discard(absl::string_view) override { return Say("discard"); }
   PassResult Say(const char* what) {
     asked = what;
@@ -62,6 +63,7 @@ class Recorded final : public Harvest {
   }
 
   const int64_t now_ms_;
+  const Conditions conditions_;
 };
 
 class HarvestTest : public ::testing::Test {
@@ -143,7 +145,7 @@ TEST_F(HarvestTest, TwoPodsMeanUnknownOutcomeOrRetry) {
   env_.logs["one"] = Frame(Protocol());
   EXPECT_EQ(Read(), "unaccounted");
   MakeReading();
-  EXPECT_EQ(Read(), "retry");
+  EXPECT_EQ(Read(), "fail");
   EXPECT_TRUE(Journaled("gather-pod-evidence"));
   EXPECT_TRUE(Journaled("unknown-if-executed-twice"));
   EXPECT_TRUE(Journaled("retry-over-two-pods"));
@@ -164,7 +166,7 @@ TEST_F(HarvestTest, FrameWindowStartsWhenJobEnds) {
   now_ms_ = kEnded + 30'000;
   EXPECT_EQ(Read(), "unaccounted");
   MakeReading();
-  EXPECT_EQ(Read(), "retry");
+  EXPECT_EQ(Read(), "fail");
 }
 
 TEST_F(HarvestTest, TransientLogErrorChangesNothing) {
@@ -186,7 +188,7 @@ TEST_F(HarvestTest, HandlesProtocolMismatchByOperationType) {
   family_ = rules::Family::kSchema;
   EXPECT_EQ(Read(), "unaccounted");
   MakeReading();
-  EXPECT_EQ(Read(), "retry");
+  EXPECT_EQ(Read(), "fail");
 }
 
 TEST_F(HarvestTest, OnlyMutatingClaimFallsBackToSummary) {
@@ -195,7 +197,7 @@ TEST_F(HarvestTest, OnlyMutatingClaimFallsBackToSummary) {
   stands_in_ = true;
   EXPECT_EQ(Read(), "stand-in");
   MakeReading();
-  EXPECT_EQ(Read(), "retry");
+  EXPECT_EQ(Read(), "fail");
 }
 
 TEST_F(HarvestTest, IgnoresResultIfInputsChanged) {

@@ -663,8 +663,7 @@ TEST_F(MigrationApplyTest, SummaryOfAPartialRunIsExplained) {
   fixture.store.Advance(fixture.timing.frame_window_ms);
   fixture.Pass();
   EXPECT_EQ(fixture.status().last_run().outcome(), "Partial");
-  EXPECT_EQ(fixture.status().last_run().message(),
-            "the run stopped partway through a migration file");
+  EXPECT_EQ(fixture.status().last_run().message(), "MigrationFailed");
 }
 
 // fall-back-to-the-summary: a summary has only the first and last version, so it cannot list three.
@@ -809,29 +808,27 @@ TEST_F(MigrationApplyTest, ReplacedPolicyForcesReverificationBeforePlanning) {
   EXPECT_EQ(plan.verification_policy_uid(), "policy-uid-2");
 }
 
-TEST_F(MigrationApplyTest, AReadOnlyOperationRunsAgainUnderANewNameAfterItsDelay) {
+TEST_F(MigrationApplyTest, AFailedReadingWaitsAndThenResolvesAgain) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   fixture.EndJobWithFrame(fixture.RunFrame("applied", {3, 4}));
   fixture.Pass();
   fixture.PassUntilClaimed("History");
   fixture.PassUntilRecorded();
-  const std::string name = fixture.claim().job_name();
   fixture.EndJob(false, "no frame here\n");
   fixture.store.Advance(fixture.timing.frame_window_ms);
   EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_failure_retry_ms);
-  EXPECT_EQ(fixture.claim().attempt(), 2);
-  EXPECT_EQ(fixture.claim().started_at_ms(), fixture.store.wall_ms);
-  EXPECT_NE(fixture.claim().job_name(), name);
-  EXPECT_EQ(fixture.claim().job_uid(), "");
-  // An early pass waits for the rest of the delay (readings-pause-before-a-retry).
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  fixture.Pass();  // Removes the finalizer.
+  // An early pass waits for the rest of the delay (failed-operation-waits).
   fixture.store.Advance(10'000);
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 20'000);
   fixture.store.Advance(20'000);
   fixture.PassUntilRecorded();
+  EXPECT_EQ(fixture.claim().type(), "Resolve");
 }
 
-TEST_F(MigrationApplyTest, ARefusedVerificationIsBlockedAndOneOfAnotherArtifactRunsAgain) {
+TEST_F(MigrationApplyTest, TheRefusalOfAnotherArtifactFails) {
   MigrationFixture& fixture = GivenAVerify();
   fixture.PassUntilRecorded();
   api::FramePayload refused = fixture.Frame();
@@ -840,11 +837,16 @@ TEST_F(MigrationApplyTest, ARefusedVerificationIsBlockedAndOneOfAnotherArtifactR
   refused.mutable_error()->set_code("VerificationRefused");
   fixture.EndJobWithFrame(refused);
   fixture.Pass();
-  ASSERT_EQ(fixture.claim().attempt(), 2);
-  fixture.store.Advance(fixture.timing.default_failure_retry_ms);
+  ASSERT_EQ(fixture.status().phase(), api::phase::kFailed);
+}
+
+TEST_F(MigrationApplyTest, ARefusedVerificationIsBlocked) {
+  MigrationFixture& fixture = GivenAVerify();
   fixture.PassUntilRecorded();
-  refused.set_operation_id(fixture.claim().id());
+  api::FramePayload refused = fixture.Frame();
+  refused.set_verification_policy_digest(fixture.claim().verification_policy_digest());
   refused.set_resolved_digest(fixture.claim().source().digest());
+  refused.mutable_error()->set_code("VerificationRefused");
   fixture.EndJobWithFrame(refused);
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 600'000);
   EXPECT_FALSE(fixture.status().has_active_operation());
@@ -861,7 +863,7 @@ TEST_F(MigrationApplyTest, WithoutItsPolicyNoVerificationIsDispatched) {
   EXPECT_NE(fixture.claim().type(), "Verify");
 }
 
-TEST_F(MigrationApplyTest, AVerificationUnderAnotherPolicyRunsAgain) {
+TEST_F(MigrationApplyTest, AVerificationUnderAnotherPolicyFails) {
   MigrationFixture& fixture = GivenAVerify();
   fixture.PassUntilRecorded();
   api::FramePayload verified = fixture.Frame();
@@ -869,12 +871,12 @@ TEST_F(MigrationApplyTest, AVerificationUnderAnotherPolicyRunsAgain) {
   verified.set_resolved_digest(fixture.claim().source().digest());
   fixture.EndJobWithFrame(verified);
   fixture.Pass();
-  EXPECT_EQ(fixture.claim().attempt(), 2);
+  EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
 }
 
 // check-a-reading, classify-the-history: a history from another realm, or without an identity, is
 // not used.
-TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
+TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimFails) {
   const std::vector<std::function<void(api::FramePayload&)>> changes = {
       [](api::FramePayload& frame) { frame.set_coordination_digest(TestDigest('e')); },
       [](api::FramePayload& frame) { frame.mutable_migration_history()->clear_fingerprint(); },
@@ -885,7 +887,7 @@ TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
     changes[i](history);
     fixture.EndJobWithFrame(history);
     fixture.Pass();
-    EXPECT_EQ(fixture.claim().attempt(), 2) << i;
+    EXPECT_EQ(fixture.status().phase(), api::phase::kFailed) << i;
     EXPECT_FALSE(fixture.status().has_plan()) << i;
   }
 }
@@ -926,17 +928,17 @@ TEST_F(MigrationApplyTest, LongErrorIsTruncatedInStatus) {
 // authorize-the-claim: the retry delay applies only while the inputs are unchanged.
 TEST_F(MigrationApplyTest, ACorrectionDoesNotWaitForTheRetry) {
   MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
-  const std::string id = fixture.claim().id();
   fixture.EndJob(false, "no frame here\n");
   fixture.store.Advance(fixture.timing.frame_window_ms);
   fixture.Pass();
-  ASSERT_EQ(fixture.claim().attempt(), 2);
+  ASSERT_EQ(fixture.status().phase(), api::phase::kFailed);
   fixture.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_spec()->mutable_artifact()->set_oci_ref("registry.example/corrected:v2");
     migration.mutable_metadata()->set_generation(migration.metadata().generation() + 1);
   });
-  fixture.Pass();
-  EXPECT_NE(fixture.claim().id(), id);
+  const int64_t edited_ms = fixture.store.wall_ms;
+  fixture.PassUntilClaimed("Resolve");
+  EXPECT_LT(fixture.store.wall_ms - edited_ms, fixture.timing.default_failure_retry_ms);
 }
 
 // lifecycle/rules/approval_selection.h.
@@ -953,7 +955,7 @@ TEST_F(MigrationApplyTest, TheOldestApprovalIsSpent) {
 }
 
 // A truncated list of pending files could wrongly settle a run or produce a partial plan.
-TEST_F(MigrationApplyTest, TruncatedHistoryIsRetried) {
+TEST_F(MigrationApplyTest, TruncatedHistoryFails) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   fixture.EndJobWithFrame(fixture.RunFrame("applied", {3, 4}));
@@ -964,7 +966,7 @@ TEST_F(MigrationApplyTest, TruncatedHistoryIsRetried) {
   history.mutable_truncation()->set_stdout(true);
   fixture.EndJobWithFrame(history);
   fixture.Pass();
-  EXPECT_EQ(fixture.claim().attempt(), 2);
+  EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
 }
 
 TEST_F(MigrationApplyTest, AcknowledgmentSettlesTheRunItNames) {
@@ -1028,7 +1030,7 @@ TEST_F(MigrationApplyTest, AHistoryThatBlocksKeepsTheRecordAndClearsThePlan) {
       {"HistoryDirty", [](Report* report) { report->set_dirty(true); }},
       {"HistoryModified", [](Report* report) { report->add_modified_versions(1); }},
       {"HistoryOutOfOrder", [](Report* report) { report->add_out_of_order_versions(1); }},
-      {"HistoryAhead", [](Report* report) { report->set_current_version(5); }}};
+      {"HistoryAhead", [](Report* report) { report->add_missing_versions(5); }}};
   api::UnresolvedRun record;
   record.set_outcome("Unknown");
   record.set_operation_id(TestDigest('1'));

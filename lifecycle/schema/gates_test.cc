@@ -370,16 +370,15 @@ TEST(GatesTest, AFailedReadingRunsAgainAtItsTimeAndNotBefore) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec&) {});
   fixture.report = [](api::FramePayload& frame) { frame.mutable_error()->set_code("Unreachable"); };
-  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().active_operation().attempt() == 2; }));
-  EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kFailed; }));
   const int64_t due_ms = fixture.status().next_reconciliation_time_ms();
+  fixture.env.wall_ms = due_ms - 2'000;
+  fixture.Pass();  // Removes the finalizer.
   fixture.env.wall_ms = due_ms - 1'000;
   fixture.env.ForgetWrites();
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 1'000);
-  EXPECT_TRUE(fixture.Followed("pause-after-a-failure"));
   EXPECT_TRUE(fixture.env.writes().empty());
-  EXPECT_TRUE(
-      fixture.PassUntil([&] { return !fixture.status().active_operation().job_uid().empty(); }));
+  EXPECT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Resolve"); }));
 }
 
 }  // namespace

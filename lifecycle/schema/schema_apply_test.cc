@@ -165,9 +165,10 @@ TEST(SchemaApplyTest, AMarkedClaimWithoutAJobIsProvenAfterTheHorizonAndNeverDisp
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 0);
   EXPECT_FALSE(fixture.status().has_applied());
-  // The database is not the declared one, so the proof's Plan publishes the next plan.
-  EXPECT_TRUE(fixture.status().has_plan());
-  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
+  // The database is not the declared one, so the schema waits and plans again.
+  EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
+  EXPECT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kAwaitingApproval; }));
 }
 
 TEST(SchemaApplyTest, ALostLogLeavesTheOutcomeUnknownAndConvergenceUnattributed) {
@@ -209,7 +210,7 @@ TEST(SchemaApplyTest, AnUnparsableArtifactEndsNoProof) {
   fixture.report = [](api::FramePayload& frame) {
     frame.mutable_error()->set_code("InvalidArtifact");
   };
-  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().active_operation().attempt() == 2; }));
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kFailed; }));
   EXPECT_TRUE(fixture.status().has_pending_observation());
 }
 
@@ -258,11 +259,11 @@ TEST(SchemaApplyTest, AFailedReadingOfAProofKeepsItsRealm) {
     }
   };
   api::PassResult result;
-  for (int pass = 0; pass < 100 && fixture.status().active_operation().attempt() != 2; ++pass) {
+  for (int pass = 0; pass < 100 && fixture.status().phase() != api::phase::kFailed; ++pass) {
     fixture.RunJobs();
     result = fixture.Pass();
   }
-  ASSERT_EQ(fixture.status().active_operation().attempt(), 2);
+  ASSERT_EQ(fixture.status().phase(), api::phase::kFailed);
   EXPECT_FALSE(fixture.RealmIsFree());
   ASSERT_TRUE(result.requeue_after_ms.has_value());
   EXPECT_LE(*result.requeue_after_ms, fixture.timing.supervision_poll_ms);
@@ -657,7 +658,7 @@ TEST(SchemaApplyTest, APlanThatIsTooLargeIsAFailedReading) {
     frame.set_stdout(bytes);
     frame.set_plan_content_digest(api::DigestOf(bytes));
   };
-  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().active_operation().attempt() == 2; }));
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kFailed; }));
   EXPECT_FALSE(fixture.status().has_plan());
 }
 
@@ -831,9 +832,8 @@ TEST(SchemaApplyTest, UntrustedReadingIsRetriedBeforeUse) {
       Pin("artifact", frame);
       if (frame.operation() == doubts[i].operation && reported++ == 0) doubts[i].change(frame);
     };
-    EXPECT_TRUE(fixture.RunUntil([&] {
-      return fixture.status().active_operation().attempt() == 2;
-    })) << i;
+    EXPECT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kFailed; }))
+        << i;
     EXPECT_EQ(reported, 1) << i;
     ASSERT_TRUE(fixture.RunUntil([&] {
       return fixture.status().phase() == api::phase::kAwaitingApproval && fixture.IsSettled();

@@ -122,16 +122,15 @@ TEST(SuspensionTest, AnEditDuringAnApplyLeavesItsOutcomeUnknown) {
   EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
-TEST(SuspensionTest, ARetryThatWaitsIsDiscardedWithoutWaitingForItsTime) {
+TEST(SuspensionTest, AFailedSchemaIsSuspendedWithoutWaitingForItsRetry) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec&) {});
   fixture.report = [](api::FramePayload& frame) { frame.mutable_error()->set_code("Unreachable"); };
-  ASSERT_TRUE(fixture.RunUntil([&] {
-    return fixture.HasClaim("Resolve") && fixture.status().active_operation().attempt() == 2;
-  }));
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kFailed; }));
   fixture.Suspend();
   fixture.env.wall_ms = fixture.status().next_reconciliation_time_ms() - 1;
   fixture.Pass();
+  fixture.Pass();  // The first one may only have removed the finalizer.
   EXPECT_FALSE(fixture.status().has_active_operation());
   EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
 }

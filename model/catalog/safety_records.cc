@@ -28,6 +28,8 @@ constexpr std::array<SafetyRecord, kSafetyRecordCount> kRecords = {{
      "a run that ended Partial or Unknown and blocks further Applies"},
     {"resolved_run", "status.resolvedRun",
      "the last settled run: distinguishes a leftover copy from a restored one"},
+    {"unconfirmed_apply", "status.unconfirmedApply",
+     "the last Apply, until a reading finds nothing left: keeps its SQL from being repeated"},
 }};
 
 const protobuf::Descriptor& StatusOf(sim::Family family) {

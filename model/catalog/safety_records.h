@@ -27,7 +27,7 @@ struct SafetyRecord {
   absl::string_view purpose;  // A description for the safety-state table.
 };
 
-inline constexpr size_t kSafetyRecordCount = 6;
+inline constexpr size_t kSafetyRecordCount = 7;
 // Returns the records in the order of docs/gate/safety-state.md.
 const std::array<SafetyRecord, kSafetyRecordCount>& SafetyRecords();
 

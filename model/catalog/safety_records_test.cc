@@ -27,11 +27,13 @@ TEST(SafetyRecordsTest, EachFamilyHasTheDocumentedRecords) {
     if (KeepersOf(record).schema) schema.insert(path);
     if (KeepersOf(record).migration) migration.insert(path);
   }
-  EXPECT_EQ(schema, (std::set<std::string>{"status.activeOperation", "status.pendingLockRelease",
-                                           "status.pendingBindingRetirement",
-                                           "status.pendingObservation"}));
+  EXPECT_EQ(schema,
+            (std::set<std::string>{"status.activeOperation", "status.pendingLockRelease",
+                                   "status.pendingBindingRetirement", "status.pendingObservation",
+                                   "status.unconfirmedApply"}));
   EXPECT_EQ(migration, (std::set<std::string>{"status.activeOperation", "status.pendingLockRelease",
-                                              "status.unresolvedRun", "status.resolvedRun"}));
+                                              "status.unresolvedRun", "status.resolvedRun",
+                                              "status.unconfirmedApply"}));
 }
 
 TEST(SafetyRecordsTest, APathIsTheFieldsNameInJson) {

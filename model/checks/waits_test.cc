@@ -166,8 +166,10 @@ TEST(EndStateTest, AnObstacleMustExistAndBeNamed) {
     for (const bool is_named : {false, true}) {
       Stage stage("family: SCHEMA\npolicy: \"Always\"\n");
       if (exists) stage.world().Erase({api::Kind::kConfigMap, "shop", "verification-policy"});
+      const int64_t retry_ms = stage.world().now_ms + 30'000;
       stage.ChangeSchema([&](auto& schema) {
         schema.mutable_status()->set_phase(api::phase::kFailed);
+        schema.mutable_status()->set_next_reconciliation_time_ms(retry_ms);
         schema.mutable_status()->add_conditions()->set_message(
             is_named ? "cannot find verification-policy" : "it failed");
       });
@@ -221,20 +223,15 @@ TEST(WaitsTest, SuspendedWaitsOnlyIfTheSpecIsSuspended) {
   EXPECT_FALSE(stage.Waits());
 }
 
-TEST(WaitsTest, ASuspendedProofWaitsOnlyInPhaseSuspended) {
+TEST(WaitsTest, ASuspensionExcusesNoProof) {
   Stage stage("family: SCHEMA\npolicy: \"Always\"\nsuspended: true\n");
-  stage.ChangeSchema([](auto& schema) {
-    schema.mutable_status()->mutable_pending_observation()->set_apply_operation_id("run");
-    schema.mutable_status()->set_phase(api::phase::kVerifyingConvergence);
-  });
-  EXPECT_FALSE(stage.Waits());
   stage.ChangeSchema(
       [](auto& schema) { schema.mutable_status()->set_phase(api::phase::kSuspended); });
   EXPECT_TRUE(stage.Waits());
   stage.ChangeSchema([](auto& schema) {
-    schema.mutable_status()->mutable_pending_binding_retirement()->set_retired_epoch("old");
+    schema.mutable_status()->mutable_pending_observation()->set_apply_operation_id("run");
   });
-  EXPECT_FALSE(stage.Waits()) << "a rotation continues during suspension";
+  EXPECT_FALSE(stage.Waits());
 }
 
 TEST(WaitsTest, DoesNotWaitIfAnotherResourceCanProceed) {

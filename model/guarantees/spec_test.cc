@@ -247,16 +247,18 @@ TEST(SpecTest, InSyncNeedsEachOfItsFacts) {
   }
 }
 
-TEST(SpecTest, ABadReleaseAsksForAPersonIfItIsShownAndWaits) {
-  constexpr Rest kWaiting = {
-      .statement_fails = true, .shows_the_error = true, .next_pass_waits = true};
-  EXPECT_TRUE(HasRecovered({.rest = kWaiting}));
-  EXPECT_FALSE(HasRecovered({.rest = Rest{.shows_the_error = true, .next_pass_waits = true}}));
-  EXPECT_FALSE(HasRecovered({.rest = Rest{.statement_fails = true, .next_pass_waits = true}}));
-  EXPECT_FALSE(HasRecovered({.rest = Rest{.statement_fails = true, .shows_the_error = true}}));
-  EXPECT_FALSE(HasRecovered({.is_ready = true, .rest = kWaiting}));
-  EXPECT_FALSE(HasRecovered({.has_proof = true, .rest = kWaiting}));
-  EXPECT_FALSE(HasRecovered({.is_unresolved = true, .rest = kWaiting}));
+TEST(SpecTest, ALastingFailureAsksForAPersonIfItIsShownAndWaits) {
+  constexpr LastingFailure kWaiting = {
+      .is_in_force = true, .is_shown = true, .next_attempt_waits = true};
+  EXPECT_TRUE(HasRecovered({.failure = kWaiting}));
+  for (const auto fact : {&LastingFailure::is_in_force, &LastingFailure::is_shown,
+                          &LastingFailure::next_attempt_waits}) {
+    LastingFailure failure = kWaiting;
+    failure.*fact = false;
+    EXPECT_FALSE(HasRecovered({.failure = failure}));
+  }
+  EXPECT_FALSE(HasRecovered({.is_ready = true, .failure = kWaiting}));
+  EXPECT_FALSE(HasRecovered({.is_deleted = true, .failure = kWaiting}));
 }
 
 TEST(SpecTest, OnlyAPlanOfTheCurrentDigestAsksForAnApproval) {

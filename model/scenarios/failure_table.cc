@@ -1,5 +1,6 @@
 #include "model/scenarios/failure_table.h"
 
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -62,6 +63,18 @@ std::vector<Act> CorrectionsOf(const sim::FailureCell& cell) {
   return {};
 }
 
+// Returns the rule and the write with which the lifecycle answers the failure.
+std::pair<const char*, const char*> ResponseTo(const sim::FailureCell& cell) {
+  const sim::FailingOperation& operation = *cell.operation;
+  const bool is_schema = operation.family == sim::Family::kSchema;
+  if (cell.mode == FailureMode::kNoEffect) return {"hold-back-a-repeated-apply", "claim-written"};
+  if (operation.is_apply && is_schema) return {"wait-after-a-failed-run", "apply-unknown"};
+  if (operation.is_apply) return {"account-for-a-migration-run", "run-accounted"};
+  const bool is_proof = is_schema && operation.follows_an_apply;
+  return {is_proof ? "report-a-proof-that-cannot-finish" : "resolve-the-source-again",
+          "claim-discarded"};
+}
+
 std::string ScenarioOf(const sim::FailureCell& cell) {
   const sim::FailingOperation& operation = *cell.operation;
   const bool is_schema = operation.family == sim::Family::kSchema;
@@ -70,6 +83,8 @@ std::string ScenarioOf(const sim::FailureCell& cell) {
       "about: \"A lasting failure, and its correction (recovery-ends).\"\n"
       "family: ",
       is_schema ? "SCHEMA" : "MIGRATION", "\npolicy: \"Always\"\n");
+  const auto [rule, write] = ResponseTo(cell);
+  absl::StrAppend(&text, "rules: \"", rule, "\"\nwrites: \"", write, "\"\n");
   // Of two statements, the first takes effect: the plan converges in part.
   const bool has_no_effect = cell.mode == FailureMode::kNoEffect;
   absl::StrAppend(&text, is_schema ? absl::StrCat("statements: ", has_no_effect ? 2 : 1)

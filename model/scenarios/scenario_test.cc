@@ -413,6 +413,7 @@ class Filler {
         {"policy", {"", "OnApproval", "Always"}},
         {"what", {"approve", "delete-job", "suspend"}},
         {"earlier_acts", {"delete-job", "repair"}},
+        {"lasting_failure", {"", "schema-plan-no-result"}},
         {"resource", {"", "a"}},
         {"by", {"", "bob"}},
         {"field", {""}},  // Only install-crds uses this field.
@@ -463,6 +464,7 @@ class Filler {
     if (scenario.earlier_acts().empty() && scenario.earlier_releases() > 1)
       scenario.clear_artifacts();
     if (!schema) scenario.clear_statements();
+    if (scenario.family() != Scenario::SCHEMA) scenario.clear_lasting_failure();
     if (!migration) scenario.clear_files();
     if (migration && scenario.files_size() == 0) scenario.add_files();
     for (int i = 0; i < scenario.files_size(); ++i) {

@@ -107,7 +107,7 @@ TEST(ExemptionsTest, ALostStatus) {
   used.Search(MigrationWith({"person { what: 'drop-status' }", kOnePause}));
   used.Search(MigrationWith(
       {"person { what: 'restore-without-status' } faults_max: 2", "world { slow_runs: true }"}));
-  used.Search(MigrationWith({"lasting_failure: 'migration-apply-no-effect' operations: 2",
+  used.Search(MigrationWith({"lasting_failure: 'migration-apply-no-effect' endless: true",
                              "person { what: 'drop-status' } faults_max: 1"}));
   used.ExpectAllOf(sim::Assumption::kStatusIsNotLost);
 }

@@ -220,6 +220,7 @@ GateReport EveryRecordWritten() {
   for (const char* family : kFamilies) {
     AddRecord("status.activeOperation", family, family, report);
     AddRecord("status.pendingLockRelease", family, family, report);
+    AddRecord("status.unconfirmedApply", family, family, report);
   }
   AddRecord("status.pendingBindingRetirement", "schema", "schema", report);
   AddRecord("status.pendingObservation", "schema", "schema", report);

@@ -106,7 +106,7 @@ TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodStopped) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
-  at.Take(RunStep{RunStep::kPause, 1});
+  at.Take(RunStep{RunStep::kPause, 2});  // The dirty row, and one statement.
   EXPECT_FALSE(at.Find(FinishJobStep::kDeadline).has_value());
   at.Take(StepKind::kAdvanceClock);
   ASSERT_EQ(at.world.now_ms, kTestStartMs + 60'000);

@@ -121,7 +121,7 @@ TEST(NodeTest, OrphanedProcessEndsAtItsOwnDeadline) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   ForgetIt(at);
-  at.Take(RunStep{RunStep::kPause, 1});
+  at.Take(RunStep{RunStep::kPause, 2});
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0) << "the clock does not wait for it";
   const int64_t killed_at_ms = at.TheOperation().execution_not_after_ms + 20'000;

@@ -67,7 +67,6 @@ def test_a_hole_fails_random_walks(gate):
 def test_the_holes_of_the_pages_stay_in_their_designs(gate):
     for name, window in [("foreground-deletion", "foreground-deletion-stops-the-executor"),
                          ("status-lost-then-deleted", "lost-status-does-not-hold-deletion"),
-                         ("statement-outlives-its-pod", "statement-outlives-its-pod"),
                          ("lease-for-a-retired-claim", "lease-is-taken-for-a-retired-claim")]:
         schedule = f"{TREE}/scenarios/regressions/{name}.schedule"
         assert f"known hole {window}" in gate.run(1, "replay", "--design", "newer", schedule)
@@ -75,6 +74,13 @@ def test_the_holes_of_the_pages_stay_in_their_designs(gate):
         assert "EXCUSED  operator-stops-no-executor" not in printed
         # A lost status still loses the run's outcome.
         assert ("excused: " if "status-lost" in name else "holds now") in printed
+
+
+def test_a_statement_that_outlives_its_pod_is_a_hole_of_the_pages(gate):
+    printed = gate.run(1, "replay", f"{TREE}/docs/gate/sql-applied-twice.schedule")
+    assert "known hole statement-outlives-its-pod" in printed
+    assert "the database commits the statement" in printed
+    gate.run(0, "gate", "schema-orphan-replanned")
 
 
 def test_each_design_shows_exactly_its_windows(gate):

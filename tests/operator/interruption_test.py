@@ -124,7 +124,8 @@ def test_a_reading_leaves_a_concurrent_index_valid(runner):
         apply = runner.start("migration-apply", transaction_mode="none")
         wait_until(lambda: sql("SELECT pid FROM pg_locks WHERE NOT granted"))
         reading = runner.start("migration-history")
-        wait_until(lambda: sql("SELECT pid FROM pg_stat_activity WHERE query ~ '^SELECT pg_.*shared'"))
+        polling = "SELECT pid FROM pg_stat_activity WHERE query ~ '^SELECT pg_.*shared'"
+        wait_until(lambda: sql(polling))
         ask("COMMIT;")
     runner.assert_run(runner.finish(apply), "applied", [1])
     assert runner.finish(reading)["migrationHistory"]["appliedCount"] == 1
@@ -189,9 +190,11 @@ def test_each_interruption_leaves_a_state_that_the_simulator_reaches(runner, mod
             for number in itertools.count():
                 is_interrupted = interrupt(runner, listener, number, how)
                 ask("SELECT pg_advisory_lock(1886675304);")
-                row = {"": "none", "t": "dirty", "f": "applied"}[ask("SELECT dirty FROM ptah_history;")]
+                is_dirty = ask("SELECT dirty FROM ptah_history;")
+                row = {"": "none", "t": "dirty", "f": "applied"}[is_dirty]
                 states.add((mode, int(ask("SELECT count(*) FROM orders;")), row))
-                ask("DELETE FROM orders; DELETE FROM ptah_history; SELECT pg_advisory_unlock_all();")
+                ask("DELETE FROM orders; DELETE FROM ptah_history;"
+                    " SELECT pg_advisory_unlock_all();")
                 if not is_interrupted:
                     break
     assert states <= simulated_states()

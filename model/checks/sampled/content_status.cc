@@ -113,12 +113,21 @@ bool WaitsForARetry(const ResourceView& view) {
   return *view.phase == api::phase::kFailed || *view.phase == api::phase::kVerifyingHistory;
 }
 
+// retire-a-late-apply.
+bool DropsALateApply(const CheckContext& context) {
+  const api::ActiveOperation* claim = context.before.claim;
+  return context.write.writes.Has(Write::kClaimDiscarded) && IsApply(*claim) &&
+         context.WallMs() >= claim->dispatch_not_after_ms() &&
+         *context.after.phase != api::phase::kBlocked;
+}
+
 // Returns the value for a nextReconciliationTime that this write sets.
 int64_t NextTimeMs(const CheckContext& context, const std::string& reason) {
   const ResourceView& view = context.after;
   const int64_t now_ms = context.WallMs();
   if (context.write.writes.Has(Write::kRunAcknowledged)) return now_ms;
   if (WaitsForARetry(view)) return RetryAtMs(context);
+  if (DropsALateApply(context)) return now_ms;
   const int64_t interval_ms = IntervalMs(view, context.timing());
   if (!absl::StartsWith(reason, "Realm")) return now_ms + interval_ms;
   const int64_t left_ms = NextTimeOf(context.before) - now_ms;
