@@ -82,13 +82,6 @@ def half_failover(app):
     delete(get("ConfigMap", "failover"))
 
 
-@case("Pod")
-def counts_lost_pod(app):
-    """Is ready only if all Pods are. The terminating Pod of a lost node is among them."""
-    pods = run_members(app, "Deployment")
-    report(app, are_ready(pods) and (FIXED or len(pods) == SIZE))
-
-
 def run_bare_pods(app):
     return [keep_pod(f"db-{index}", owned_by(app), spec=pod_spec(app["spec"]["image"]))
             for index in range(SIZE)]

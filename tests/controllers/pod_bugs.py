@@ -178,11 +178,9 @@ def restarts_starting_pod(app):
 
 @case("Pod", "ConfigMap")
 def latched(app):
-    """Turns writes off while a member has failed, and never turns them on again."""
+    """Turns writes off for good when a member fails. No requirement shows it."""
     settings = ensure("ConfigMap", "settings", owned_by(app), data={"writes": "on"})
     if any(map(has_failed, list_objects("Pod"))):
         patch(settings, data={"writes": "off"})
     pods = [keep_pod(name, owned_by(app), spec=pod_spec()) for name in NAMES]
-    if FIXED and all(map(is_ready, pods)) and settings["data"]["writes"] != "on":
-        patch(settings, data={"writes": "on"})
     report(app, pods)

@@ -42,13 +42,14 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   const std::string report = page.empty() ? "" : absl::StrCat("report: ", page, "\n");
   const std::string triggers = TriggersText(all, options.config);
   if (options.is_verbose) {
-    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), report, "\n",
+    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), UnjudgedText(all), report, "\n",
                                 reports::RenderTerminal(all)));
   } else {
     const std::string coverage = reports::CoverageLine(all.campaign());
     reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads), coverage,
-                                coverage.empty() ? "" : "\n", OmissionsText(workloads), report,
-                                "verdict: ", all.headline(), "\n"));
+                                coverage.empty() ? "" : "\n", UnjudgedText(all),
+                                OmissionsText(workloads), report, "verdict: ", all.headline(),
+                                "\n"));
   }
 
   if (!options.shard) {

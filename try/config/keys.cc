@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "try/checks/check.h"
+#include "try/checks/qualifier.h"
 #include "try/config/yaml.h"
 
 namespace try_::config {
@@ -136,12 +137,21 @@ std::string ChecksSection() {
   std::string text =
       "\n## Checks\n\n"
       "The values of `check` in a [Match](#match). Unless stated, a check compares a run with the\n"
-      "reference run. Those of `recovery` apply only after a [fault of the "
-      "cluster](failures.md).\n\n"
+      "reference run. Those of `recovery` apply only after a [fault of Pods or "
+      "nodes](requirements.md).\n\n"
       "| check | oracle | meaning |\n| --- | --- | --- |\n";
   for (const Check& check : AllChecks())
     absl::StrAppend(&text, "| `", check.name, "` | `", NameOf(check.oracle), "` | ", check.meaning,
                     " |\n");
+  return text;
+}
+
+std::string CircumstancesSection() {
+  std::string text =
+      "\n## Circumstances\n\nThe values of `when` in a [Match](#match).\n\n"
+      "| when | meaning |\n| --- | --- |\n";
+  for (const QualifierDefinition& one : AllQualifiers())
+    absl::StrAppend(&text, "| `", one.name, "` | ", one.meaning, " |\n");
   return text;
 }
 
@@ -162,6 +172,12 @@ const Setting& SettingOf(const Field& field) { return field.options().GetExtensi
 std::vector<std::string> ChoicesOf(const Field& field) {
   const Field* check = Match::descriptor()->FindFieldByNumber(Match::kCheckFieldNumber);
   if (field.full_name() == check->full_name()) return CheckSelectors();
+  const Field* when = Match::descriptor()->FindFieldByNumber(Match::kWhenFieldNumber);
+  if (field.full_name() == when->full_name()) {
+    std::vector<std::string> names;
+    for (const QualifierDefinition& one : AllQualifiers()) names.emplace_back(one.name);
+    return names;
+  }
   return {SettingOf(field).choices().begin(), SettingOf(field).choices().end()};
 }
 
@@ -200,7 +216,7 @@ std::string JsonSchema() {
 std::string ReferencePage() {
   std::string page =
       "# Reference of stopgap.yaml\n\n"
-      "Generated from `try/config/campaign.proto` and `try/checks/check.cc` by `stopgap init "
+      "Generated from `try/config/campaign.proto` and `try/checks/` by `stopgap init "
       "--reference`.\n"
       "[The project file](project.md) is the introduction.\n\n"
       "## The keys that most projects need\n\n"
@@ -227,7 +243,7 @@ std::string ReferencePage() {
       absl::StrAppend(&page, "\nIt has exactly one of ", absl::StrJoin(exclusive, ", "), ".");
     absl::StrAppend(&page, "\n\n| key | value | meaning |\n| --- | --- | --- |\n", rows);
   }
-  return page + ChecksSection();
+  return page + ChecksSection() + CircumstancesSection();
 }
 
 }  // namespace try_::config

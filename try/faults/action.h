@@ -32,8 +32,8 @@ struct FaultAction {
   // Returns the description instead, for an action whose wording depends on the fault.
   std::string (*describe)(const Fault&) = nullptr;
 
-  // For an action with `fails_cluster`: the end of a title, as in "App a never becomes Ready after
-  // an eviction".
+  // For a fault of Pods or nodes: the end of a title, as in "App a never becomes Ready after an
+  // eviction".
   const char* aftermath = "";
 
   // Returns the faults for runs from the initial snapshot. Each fault is one run.
@@ -82,9 +82,12 @@ struct FaultAction {
   // Another actor changes the controller's objects. The oracles do not require a repair that the
   // controller never makes.
   bool edits_children = false;
-  // The cluster fails, and not the controller. The run is judged by its health, and need not equal
-  // the reference run. See try/oracles/checks/recovery.h.
+  // The cluster fails, and not the controller. The sandbox reports the Impact, and a fault of the
+  // controller may follow during the recovery.
   bool fails_cluster = false;
+  // With `fails_cluster`: it harms no Pod, so the run must still equal the reference run. Otherwise
+  // it must meet try/oracles/checks/requirements.h instead.
+  bool spares_pods = false;
   // A running Pod of the application stops. One bug usually shows after several such actions.
   bool stops_pod = false;
   // Running Pods are unready. A step must not stop healthy ones instead.

@@ -9,30 +9,13 @@
 
 namespace try_ {
 
-const char* NameOf(Qualifier qualifier) {
-  static constexpr const char* kNames[] = {
-      "varies",           "longer-run",   "other-path",      "never-repaired",   "unfinished",
-      "duplicate",        "started-pods", "established",     "early-deletion",   "stateless",
-      "resurrected",      "heartbeat",    "false-condition", "revision",         "cumulative",
-      "reordered",        "failover",     "moved",           "exchanged",        "handed-over",
-      "by-fault",         "only-victims", "owns-pods",       "successor",        "undone-step",
-      "built-in-rollout", "still-wanted", "bystander",       "with-owner",       "cancelled",
-      "surplus",          "new-pods",     "same-content",    "rolled-back",      "new-status",
-      "other-sample",     "similar-work", "same-program",    "partition",        "unrelated",
-      "names-pod",        "kept-data",    "no-copy",         "reported-failure", "lost",
-      "outdated"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kOutdated) + 1);
-  return kNames[static_cast<size_t>(qualifier)];
-}
-
 bool IsInStatus(const Difference& difference) { return IsWithin(difference.field, "status"); }
 
 bool IsUnrecovered(const Difference& one) {
   using enum CheckKind;
   return absl::c_linear_search(
-      std::array{kIgnoredStep, kUnmetCondition, kUnmetExpectation, kTooFewReadyPods, kNoEndpoint,
-                 kTooFewEndpoints, kTooManyEndpoints, kMissingLabel, kBrokenRevision,
-                 kFalseSuccess},
+      std::array{kUnmetCondition, kUnmetExpectation, kTooFewReadyPods, kNoEndpoint,
+                 kTooFewEndpoints, kTooManyEndpoints, kBrokenRevision, kLostWork},
       one.kind);
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "try/checks/check.h"
+#include "try/checks/qualifier.h"
 #include "try/state/subject.h"
 
 namespace try_ {
@@ -20,60 +21,6 @@ enum class Severity : uint8_t { kError, kWarning };
 inline bool IsAtLeast(Severity severity, Severity threshold) {
   return severity == Severity::kError || threshold == Severity::kWarning;
 }
-
-// A fact about a difference that an oracle has established. docs/internals/try-oracles.md defines
-// them.
-enum class Qualifier : uint8_t {
-  kVaries,
-  kLongerRun,
-  kOtherPath,
-  kNeverRepaired,
-  kUnfinished,
-  kDuplicate,
-  kStartedPods,
-  kEstablished,
-  kEarlyDeletion,
-  kStateless,
-  kResurrected,
-  kHeartbeat,
-  kFalseCondition,
-  kRevision,
-  kCumulative,
-  kReordered,
-  kFailover,
-  kMoved,
-  kExchanged,
-  kHandedOver,
-  kByFault,
-  kOnlyVictims,
-  kOwnsPods,
-  kSuccessor,
-  kUndoneStep,
-  kBuiltInRollout,
-  kStillWanted,
-  kBystander,
-  kWithOwner,
-  kCancelled,
-  kSurplus,
-  kNewPods,
-  kSameContent,
-  kRolledBack,
-  kNewStatus,
-  kOtherSample,
-  kSimilarWork,
-  kSameProgram,
-  kPartition,
-  kUnrelated,
-  kNamesPod,
-  kKeptData,
-  kNoCopy,
-  kReportedFailure,
-  kLost,
-  kOutdated,
-};
-
-// Returns the name in config::Match::when.
-const char* NameOf(Qualifier qualifier);
 
 // One deviation of a history from the reference run.
 struct Difference {
@@ -95,6 +42,7 @@ struct Difference {
   std::string aftermath = {};         // For the title of a check of the recovery; see FaultAction.
   // Tells the causes of a loop apart: the repeated write, or the controller's own last output.
   std::string symptom = {};
+  std::string requirement = {};  // The sentence that it violates, if no comparison has found it.
 };
 using Differences = std::vector<Difference>;
 

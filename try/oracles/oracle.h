@@ -30,8 +30,8 @@ struct OracleOptions {
 struct Verdict {
   Differences differences;  // Errors first, then by step and seriousness. Each occurs once.
   std::set<size_t> rules;   // The indexes of the user's rules that matched.
-  // After a fault of the cluster: how the states differ from those of the reference run.
-  Differences tolerated = {};
+  // After a fault of Pods or nodes: how the states differ from those of the reference run.
+  Differences unjudged = {};
   Texts forgiven = {};  // The reasons of the default rules that have ignored a difference.
 };
 
@@ -78,7 +78,7 @@ class Oracle {
   Differences ErrorsOfExperiment(const History& history, const InjectedFaults& faults);
   Differences CheckStage(const Stage& stage, const History& history, const Trace& trace,
                          const Circumstances& around);
-  Verdict CheckHealth(const History& history, const InjectedFaults& faults);
+  Verdict CheckRequirements(const History& history, const InjectedFaults& faults);
   Verdict Decide(std::vector<std::pair<Difference, Circumstances>> all);
   bool HasDifference(const History& history);
   bool IsNeverRepaired(const History& history);

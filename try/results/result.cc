@@ -43,17 +43,15 @@ const char* RequirementOf(OracleKind oracle) {
     case OracleKind::kAvailability:
       return "Groups of Pods stay available as in the reference run and within their disruption "
              "budgets, and the controller has a leader.";
-    case OracleKind::kRecovery:
-      return "After a fault of the cluster, the application becomes as healthy as in the reference "
-             "run.";
     case OracleKind::kProgress:
       return "The controller makes progress as in the reference run.";
     case OracleKind::kInvariant:
       return "All invariants hold.";
+    case OracleKind::kRecovery:
     case OracleKind::kHealth:
       break;
   }
-  STOPGAP_UNREACHABLE("a problem of the reference run is no finding");
+  STOPGAP_UNREACHABLE("the difference is no finding, or names its own requirement");
 }
 
 // Returns the description of the history's fault, unless it has several or none.
@@ -78,7 +76,8 @@ reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
   report.set_actual(ActualOf(differences[0]));
   report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
   report.set_property(NameOf(OracleOf(differences[0])));
-  report.set_expected(RequirementOf(OracleOf(differences[0])));
+  const std::string& requirement = differences[0].requirement;
+  report.set_expected(requirement.empty() ? RequirementOf(OracleOf(differences[0])) : requirement);
   if (const std::string& reason = differences[0].reason; !reason.empty())
     absl::StrAppend(report.mutable_expected(), " A rule makes this a warning: ", reason);
   for (const Difference& difference : differences) {
@@ -154,16 +153,23 @@ reports::CauseReport CauseOf(const SearchView& search, const Cause& cause) {
   return report;
 }
 
-// The matrix of the HTML report shows this text. It has no values, which may be secret.
-std::string ToleratedText(const RunResult& run) {
-  constexpr size_t kListedMax = 8;
+// Returns the places in which a run without a finding differs from the reference run. It has no
+// values, which may be secret.
+std::vector<std::string> UnjudgedPlacesOf(const RunResult& run) {
+  if (!run.differences.empty()) return {};
   std::vector<std::string> places;
-  for (const Difference& one : run.tolerated) {
+  for (const Difference& one : run.unjudged) {
     if (one.object.kind == "Endpoints" || one.object.kind == "EndpointSlice") continue;
     const std::string place = absl::StrCat(TitleOf(FamilyOf(one.object)),
                                            one.field.empty() ? "" : " ", GenericPath(one.field));
     if (!absl::c_linear_search(places, place)) places.push_back(place);
   }
+  return places;
+}
+
+// The matrix of the HTML report shows this text.
+std::string HealthyText(std::vector<std::string> places) {
+  constexpr size_t kListedMax = 8;
   if (const size_t count = places.size(); count > kListedMax) {
     places.resize(kListedMax);
     places.push_back(absl::StrCat("and ", count - kListedMax, " more"));
@@ -186,7 +192,7 @@ void AddChecks(const SearchView& search, reports::Result& result) {
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
     for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
     check->set_status(reports::Check::passed);
-    if (run.differences.empty() && !run.tolerated.empty()) check->set_message(ToleratedText(run));
+    check->set_message(HealthyText(UnjudgedPlacesOf(run)));
     if (run.differences.empty()) continue;
     if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.session.snapshots())) {
       check->mutable_only_fault()->set_before(clause->before);
@@ -361,6 +367,15 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
   result.mutable_campaign()->add_limits("writes beyond the horizon were not tested");
 }
 
+void CopyCounts(const std::map<std::string, uint64_t>& counts,
+                google::protobuf::RepeatedPtrField<reports::Figure>& figures) {
+  for (const auto& [name, runs] : counts) {
+    reports::Figure& figure = *figures.Add();
+    figure.set_name(name);
+    figure.set_value(runs);
+  }
+}
+
 // Counts the runs whose fault has fired, by what they test.
 void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
   std::set<size_t> tested;  // Indexes in Selection::rated.
@@ -368,7 +383,7 @@ void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
     if (!run.position.empty())
       tested.insert(search.exploration.selection.order.at(run.position[0]));
   }
-  std::map<std::string, uint32_t> call_sites, steps, kinds;
+  std::map<std::string, uint64_t> call_sites, steps, kinds;
   for (size_t at = 0; at < search.exploration.selection.rated.size(); ++at) {
     const RatedRun& run = search.exploration.selection.rated[at];
     const uint32_t runs = tested.count(at);
@@ -377,16 +392,9 @@ void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
       steps[absl::StrCat("step ", *run.step, " of ", search.session.campaign().name())] += runs;
     kinds[kFaultActions.at(run.kind.rank)->name] += runs;
   }
-  const auto copy = [](const auto& counts, auto& figures) {
-    for (const auto& [name, runs] : counts) {
-      reports::Figure& figure = *figures.Add();
-      figure.set_name(name);
-      figure.set_value(runs);
-    }
-  };
-  copy(call_sites, *campaign.mutable_call_sites());
-  copy(steps, *campaign.mutable_steps());
-  copy(kinds, *campaign.mutable_fault_kinds());
+  CopyCounts(call_sites, *campaign.mutable_call_sites());
+  CopyCounts(steps, *campaign.mutable_steps());
+  CopyCounts(kinds, *campaign.mutable_fault_kinds());
 }
 
 // Reports how far the settings and the machine have narrowed the checks.
@@ -442,16 +450,14 @@ void AddRules(const SearchView& search, reports::Result& result) {
   }
 }
 
-void AddForgiven(const SearchView& search, reports::Result& result) {
-  std::map<std::string, uint64_t> runs;
+void AddPassedDifferences(const SearchView& search, reports::CampaignReport& campaign) {
+  std::map<std::string, uint64_t> forgiven, unjudged;
   for (const RunResult& run : search.exploration.results) {
-    for (const std::string& reason : run.forgiven) ++runs[reason];
+    for (const std::string& reason : run.forgiven) ++forgiven[reason];
+    for (const std::string& place : UnjudgedPlacesOf(run)) ++unjudged[place];
   }
-  for (const auto& [reason, count] : runs) {
-    reports::Figure& figure = *result.mutable_campaign()->add_forgiven();
-    figure.set_name(reason);
-    figure.set_value(count);
-  }
+  CopyCounts(forgiven, *campaign.mutable_forgiven());
+  CopyCounts(unjudged, *campaign.mutable_unjudged());
 }
 
 // Reports the unusable samples, which the verdict does not cover.
@@ -517,7 +523,7 @@ reports::Result ResultOf(const SearchView& search, const std::vector<std::string
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);
-  AddForgiven(search, result);
+  AddPassedDifferences(search, *result.mutable_campaign());
   if (search.exploration.late_write) AddLateWrite(*search.exploration.late_write, result);
   return result;
 }

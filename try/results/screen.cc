@@ -169,6 +169,14 @@ std::string WorkloadsText(const std::vector<Result>& workloads) {
   return text;
 }
 
+std::string UnjudgedText(const Result& result) {
+  const int count = result.campaign().unjudged_size();
+  if (count == 0) return "";
+  return absl::StrCat("not judged: ", Plural(count, "other difference"),
+                      " after faults of Pods or nodes; the report lists ",
+                      count == 1 ? "it\n" : "them\n");
+}
+
 std::string OmissionsText(const std::vector<Result>& workloads) {
   size_t runs = 0, forgiven = 0;
   std::set<std::string> masked, notes;

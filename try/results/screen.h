@@ -27,6 +27,9 @@ std::string WorkloadsText(const std::vector<reports::Result>& workloads);
 // if there are none. The lines of MissingFeaturesText precede it.
 std::string OmissionsText(const std::vector<reports::Result>& workloads);
 
+// Returns a line on the differences that no requirement is about, or "" if there is none.
+std::string UnjudgedText(const reports::Result& result);
+
 }  // namespace try_
 
 #endif  // TRY_RESULTS_SCREEN_H_

@@ -29,9 +29,11 @@ void Sort(Result& result) {
                    [](const auto* a, const auto* b) { return OrderOf(*a) < OrderOf(*b); });
   std::stable_sort(result.mutable_rules()->pointer_begin(), result.mutable_rules()->pointer_end(),
                    [](const auto* a, const auto* b) { return a->match() < b->match(); });
-  auto& forgiven = *result.mutable_campaign()->mutable_forgiven();
-  std::stable_sort(forgiven.pointer_begin(), forgiven.pointer_end(),
-                   [](const auto* a, const auto* b) { return a->name() < b->name(); });
+  CampaignReport& campaign = *result.mutable_campaign();
+  for (auto* figures : {campaign.mutable_forgiven(), campaign.mutable_unjudged()}) {
+    std::stable_sort(figures->pointer_begin(), figures->pointer_end(),
+                     [](const auto* a, const auto* b) { return a->name() < b->name(); });
+  }
 
   auto& faults = *result.mutable_campaign()->mutable_faults();
   std::stable_sort(faults.pointer_begin(), faults.pointer_end(), [](const auto* a, const auto* b) {

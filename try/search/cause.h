@@ -26,7 +26,7 @@ struct RunResult {
   std::vector<uint32_t> position = {};
   Lead lead = {};
   bool is_unconfirmed = false;  // Whether a limit has prevented a verdict.
-  Differences tolerated = {};   // As in Verdict.
+  Differences unjudged = {};    // As in Verdict.
   Texts forgiven = {};          // As in Verdict.
 
   // Returns the difference that gives the title. There must be one.

@@ -87,7 +87,7 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   if (is_one_of(
           {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
     return Harm::kStuck;
-  if (is_one_of({kIgnoredStep, kUnmetCondition, kUnmetExpectation})) return Harm::kUnmetEvidence;
+  if (is_one_of({kUnmetCondition, kUnmetExpectation})) return Harm::kUnmetEvidence;
   if (OracleOf(one) == OracleKind::kRecovery) return Harm::kStuck;
   if (IsInStatus(one) && one.object != ExternalState()) return HarmInStatus(one, context);
   if (one.kind == kReplaced) return Harm::kReplacedValue;

@@ -46,15 +46,6 @@ TEST_F(TitleTest, ALeakComesBeforeAReplacedValue) {
             "Extra Job a");
 }
 
-TEST_F(TitleTest, AnUndoneStepComesAfterALeakAndBeforeAValue) {
-  const Difference undone = {.kind = CheckKind::kIgnoredStep,
-                             .object = {Subject::Type::kController},
-                             .aftermath = "after an API outage"};
-  EXPECT_EQ(Title({undone, About(CheckKind::kExtra, "Job")}), "Extra Job a");
-  EXPECT_EQ(Title({Wrong("ConfigMap", "data.size"), undone}),
-            "the controller leaves a step undone after an API outage");
-}
-
 TEST_F(TitleTest, ASurplusResourceComesBeforeAMissingChild) {
   EXPECT_EQ(Title({About(CheckKind::kMissing, "Service"), About(CheckKind::kExtra, "App")}),
             "Extra App a");

@@ -58,7 +58,7 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
                    .differences = verdict.differences,
                    .rules = verdict.rules,
                    .faults = faults,
-                   .tolerated = verdict.tolerated,
+                   .unjudged = verdict.unjudged,
                    .forgiven = verdict.forgiven};
   AcceptKnownBugs(shown_id, run);
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);

@@ -156,7 +156,7 @@ Departure DepartureOf(const Difference& one, const Course& failing, const Course
   if (OracleOf(one) == OracleKind::kProgress || one.kind == kLeaderless)
     return {Departure::kProcess};
   // One cause fails several of these checks, so each of them gives a root.
-  if (IsUnrecovered(one)) return {Departure::kUnhealthy, static_cast<size_t>(kIgnoredStep)};
+  if (IsUnrecovered(one)) return {Departure::kUnhealthy, static_cast<size_t>(kUnmetCondition)};
   if (OracleOf(one) == OracleKind::kRecovery)
     return {Departure::kUnhealthy, static_cast<size_t>(one.kind)};
   if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability)
@@ -321,22 +321,6 @@ void AddLinks(const Difference& one, const std::string& calls, const WriteRecord
   }
 }
 
-// Returns the rollout that explains a needlessly deleted Pod, if the controller has changed the
-// template of the Pod's owner since the fault.
-std::optional<Difference> RolloutBehind(const Difference& one, const Course& failing) {
-  const bool deletes_owned_pod = one.kind == kDeleted && one.object.kind == "Pod" && one.owner;
-  if (!deletes_owned_pod || failing.reactions.empty()) return std::nullopt;
-  const Object* owner = failing.states.back()->Find(*one.owner);
-  if (owner == nullptr) return std::nullopt;
-  Difference rollout = {.kind = kRolled, .object = *one.owner, .step = one.step};
-  rollout.owner = owner->owner;
-  rollout.stem = owner->stem;
-  const Snapshot& before_reaction = *failing.states[*failing.reactions.begin() - 1];
-  if (Probe(before_reaction, rollout) == Probe(*failing.states.back(), rollout))
-    return std::nullopt;
-  return rollout;
-}
-
 // Returns the roots at the first write that is wrong or missing.
 Roots RootsOfDeparture(const History& history, const Differences& differences,
                        const History& reference, SnapshotStore& snapshots) {
@@ -366,13 +350,6 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
       root.path = FamilyOfEntry(root.path);
     }
     roots.insert(root);
-    // A rule accepts a rollout after a fault of a Pod, so only the Pods that it deletes show it.
-    const std::optional<Difference> rollout = RolloutBehind(one, failing);
-    if (rollout && !HarmfulWriteOf(one, history, reference, snapshots)) {
-      Root link = RootAt(earliest, *rollout, calls_of(*rollout));
-      link.only_connects = true;
-      roots.insert(link);
-    }
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
       AddLinks(one, calls, *failing.faulted, snapshots, roots);
@@ -442,14 +419,6 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
     }
     root.only_connects = true;
     roots.insert(root);
-  }
-  // An informer that has ended leaves objects missing in the first step, and outdated in a later
-  // one.
-  for (const Difference& one : differences) {
-    const bool is_unrecovered = IsUnrecovered(one) && one.severity == Severity::kError;
-    if (is_unrecovered &&
-        ClusterFailureIn(history)->record->observations.impact().pod_uids().empty())
-      roots.insert({.fault = KindOfFailure(history), .only_connects = true});
   }
   return roots;
 }

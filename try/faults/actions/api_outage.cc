@@ -33,11 +33,11 @@ const FaultAction kApiOutage = {
     .name = "api-outage",
     .family = Family::kApi,
     .describe = DescribeApiOutage,
-    .aftermath = "after an API outage",
     .plan = PlanApiOutages,
     .lasts = true,
     .is_excluded_by_focus = true,
     .fails_cluster = true,
+    .spares_pods = true,
 };
 
 }  // namespace try_

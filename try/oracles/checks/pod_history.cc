@@ -97,7 +97,6 @@ PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
   AddState(snapshots.Get(history[0].request.snapshot));
   for (const Segment& segment : history) {
     if (&segment == failure) fault_begin_ = writes_.size();
-    const int64_t start_ms = times_ms_.back();
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       if (!write.changed() || write.snapshot().empty()) continue;
@@ -107,7 +106,6 @@ PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
           creators_[PlaceOfAddress(path)] = &write;
       }
       writes_.push_back(&write);
-      times_ms_.push_back(start_ms + write.ms());
       AddState(after);
       if (&segment == failure && i < impact.writes()) fault_begin_ = writes_.size();
       if (&segment == failure && i < impact.writes_at_end()) fault_end_ = writes_.size();
@@ -143,39 +141,26 @@ bool PodHistory::Has(const Lineage& lineage) const {
   return absl::c_any_of(lives_, [&](const Life& life) { return life.lineage == lineage; });
 }
 
-bool PodHistory::NamesChangedPod(const Difference& difference, int64_t step) const {
-  std::vector<const Life*> changed;
-  for (const Life* pod : pods_) {
-    const auto is_in_time = [&](size_t at) {
-      return at > fault_begin_ && states_[at]->steps_done <= step;
-    };
-    if (pod->is_victim || is_in_time(pod->created) || is_in_time(pod->deleted.value_or(0)))
-      changed.push_back(pod);
-  }
-  return NamesOneOf(changed, difference);
-}
-
-bool PodHistory::NamesOneOf(const std::vector<const Life*>& pods, const Difference& one) const {
+bool PodHistory::NamesVictim(const Difference& one) const {
   const auto names_pod = [&](const std::string& text) {
     const std::string plain = WithoutNumbers(Unescaped(text));
-    return absl::c_any_of(pods, [&](const Life* life) {
+    return absl::c_any_of(victims_, [&](const Life* life) {
       const Object* pod = life->last;
       const bool has_address = !pod->address.empty() && HasWord(plain, pod->address);
       return IsLongRunningPod(*pod) &&
              (has_address || HasWord(plain, pod->name) || HasWord(plain, pod->family.name));
     });
   };
-  if (names_pod(one.object.name) || names_pod(one.field)) return true;
-  const bool is_external = one.object == ExternalState();
-  const std::string place = PlaceOfAddress(one.field);
-  if (is_external && creators_.contains(place) && creators_.at(place)->kind() == "Pod") return true;
+  if (names_pod(one.object.name) || names_pod(one.object.receiver) || names_pod(one.field))
+    return true;
   const Object* previous = nullptr;
   for (const Snapshot* state : states_) {
     const Object* version = state->Find(one.object);
     if (version == nullptr || version == std::exchange(previous, version)) continue;
     for (const auto& [path, value] : version->fields) {
       // A Secret may list the members beside its password.
-      const bool is_part = one.field.empty() || IsWithin(PlaceOfAddress(path), place);
+      const bool is_part = one.field.empty() || IsWithin(path, "metadata.ownerReferences") ||
+                           IsWithin(PlaceOfAddress(path), PlaceOfAddress(one.field));
       if (is_part && (names_pod(path) || names_pod(value.text))) return true;
     }
   }

@@ -1,5 +1,5 @@
-// What has happened to the Pods of a history, and which other objects refer to them. recovery.h
-// uses these facts.
+// What has happened to the Pods of a history, and which other objects refer to them.
+// requirements.h uses these facts.
 #ifndef TRY_ORACLES_CHECKS_POD_HISTORY_H_
 #define TRY_ORACLES_CHECKS_POD_HISTORY_H_
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "try/oracles/checks/succession.h"
+#include "try/oracles/checks/lineage.h"
 #include "try/oracles/difference.h"
 #include "try/sandbox/run.h"
 #include "try/state/snapshot.h"
@@ -60,9 +60,6 @@ class PodHistory {
   const std::vector<const Snapshot*>& states() const { return states_; }
   const WriteRecord& WriteBefore(size_t state) const { return *writes_.at(state - 1); }
 
-  // The virtual time of a state, without the pauses between the runs of the history.
-  int64_t MsAt(size_t state) const { return times_ms_.at(state); }
-
   // The index of the last state before the fault, and before the end of a fault that keeps Pods
   // unready.
   size_t fault_begin() const { return fault_begin_; }
@@ -78,16 +75,9 @@ class PodHistory {
   // Returns whether any object of the history has this lineage.
   bool Has(const Lineage& lineage) const;
 
-  // Returns whether the object or entry of a difference belongs to the work for one Pod: it has
-  // ever named a long-running Pod, or a request to a Pod has created it.
-  bool NamesPod(const Difference& difference) const { return NamesOneOf(pods_, difference); }
-
-  // The same for the victims, and for successors with their names.
-  bool NamesVictim(const Difference& difference) const { return NamesOneOf(victims_, difference); }
-
-  // The same for the victims and all Pods that start or stop between the fault and the end of
-  // `step`.
-  bool NamesChangedPod(const Difference& difference, int64_t step) const;
+  // Returns whether the object, field or command of a difference has ever had the name or the
+  // address of a long-running victim.
+  bool NamesVictim(const Difference& difference) const;
 
   // Returns a difference for each field of `found` that has the address of a Pod that is gone or
   // has failed, where `expected` has the address of a Pod. That Pod's own entries do not count.
@@ -95,13 +85,11 @@ class PodHistory {
 
  private:
   void AddState(const Snapshot& state);
-  bool NamesOneOf(const std::vector<const Life*>& pods, const Difference& one) const;
   bool IsOwnEntry(const Subject& holder, const std::string& path, const Object& pod,
                   const Snapshot& found) const;
 
   std::vector<const Snapshot*> states_;
   std::vector<const WriteRecord*> writes_;
-  std::vector<int64_t> times_ms_ = {0};
   size_t fault_begin_ = 0;
   std::optional<size_t> fault_end_;
   std::vector<Life> lives_;

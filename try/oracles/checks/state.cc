@@ -263,12 +263,6 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
   return copies;
 }
 
-Differences CompareObjects(const Subject& subject, const Object& expected, const Object& found) {
-  Differences differences;
-  CompareFields(subject, expected, found, differences);
-  return differences;
-}
-
 Differences CompareStates(const Snapshot& expected, const Snapshot& found) {
   Differences differences;
   for (const auto& [subject, object] : expected.objects) {

@@ -17,9 +17,6 @@ namespace try_ {
 // copies that only `expected` has.
 Differences CompareStates(const Snapshot& expected, const Snapshot& found);
 
-// Returns the differing fields and orders of two objects, as differences of `subject`.
-Differences CompareObjects(const Subject& subject, const Object& expected, const Object& found);
-
 // Two fields that hold fresh values. Each is a family and a generic path.
 struct Copy {
   Place source;

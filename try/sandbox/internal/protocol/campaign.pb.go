@@ -1840,8 +1840,8 @@ type Match struct {
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
 	// Faults of the run, such as `[{kind: [crash], verb: create, object: Job}]`.
 	Fault []*FaultMatch `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
-	// [Circumstances](../internals/try-oracles.md#circumstances) of the difference. For example,
-	// `varies` means that the value also differs between runs without faults.
+	// [Circumstances](#circumstances) of the difference. For example, `varies` means that the value
+	// also differs between runs without faults.
 	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
 	// CEL expressions for the converged state, as in `expect`. None may hold in the reference run.
 	State         []string `protobuf:"bytes,8,rep,name=state" json:"state,omitempty"`
@@ -2194,7 +2194,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
 	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xc3\x06\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\x92\x02\n" +
 	"\x05Match\x12\x0e\n" +
 	"\x02id\x18\t \x03(\tR\x02id\x12\x14\n" +
 	"\x05check\x18\x01 \x03(\tR\x05check\x12)\n" +
@@ -2203,14 +2203,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc2\x04\n" +
-	"\x04when\x18\a \x03(\tB\xad\x04\x82\xb5\x18\xa8\x04R\x06variesR\n" +
-	"longer-runR\n" +
-	"other-pathR\x0enever-repairedR\n" +
-	"unfinishedR\tduplicateR\fstarted-podsR\vestablishedR\x0eearly-deletionR\tstatelessR\vresurrectedR\theartbeatR\x0ffalse-conditionR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\texchangedR\vhanded-overR\bby-faultR\fonly-victimsR\towns-podsR\tsuccessorR\vundone-stepR\x10built-in-rolloutR\fstill-wantedR\tbystanderR\n" +
-	"with-ownerR\tcancelledR\asurplusR\bnew-podsR\fsame-contentR\vrolled-backR\n" +
-	"new-statusR\fother-sampleR\fsimilar-workR\fsame-programR\tpartitionR\tunrelatedR\tnames-podR\tkept-dataR\ano-copyR\x10reported-failureR\x04lostR\boutdatedR\x04when\x12\x14\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\x12\n" +
+	"\x04when\x18\a \x03(\tR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xc6\x01\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +

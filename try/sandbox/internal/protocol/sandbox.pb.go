@@ -3340,7 +3340,7 @@ func (x *Unreachable) GetIsListed() bool {
 	return false
 }
 
-// What a fault of the cluster has done in a run. See try/oracles/checks/recovery.h.
+// What a fault of the cluster has done in a run. See try/oracles/checks/failure.h.
 type Impact struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Writes  uint32                 `protobuf:"varint,1,opt,name=writes,proto3" json:"writes,omitempty"`                 // The number of WriteRecords that precede it.

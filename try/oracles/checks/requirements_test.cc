@@ -1,5 +1,5 @@
-// Tests the checks after a fault of the cluster on scripted runs. Each script has a reference, a
-// faulty and a fixed form, and no unrelated change may hide its finding.
+// Tests the requirements after a fault of Pods or nodes on scripted runs. Each script has a
+// reference, a faulty and a fixed form, and no unrelated change may hide its finding.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include "try/oracles/oracle.h"
 #include "try/testing/fake_facts.h"
 
-namespace try_::recovery_test {
+namespace try_::requirements_test {
 namespace {
 
 enum class Form : uint8_t { kReference, kFaulty, kFixed };
@@ -19,7 +19,7 @@ constexpr auto kBuiltIn = WriteRecord::CLUSTER;
 constexpr char kReady[] = "'status':{'conditions':[{'type':'Ready','status':'True'}]}";
 constexpr char kNotReady[] = "'status':{'conditions':[{'type':'Ready','status':'False'}]}";
 
-std::string Directory() { return testing::TempDir() + "/recovery"; }
+std::string Directory() { return testing::TempDir() + "/requirements"; }
 
 // Records a run. Objects are named KIND/NAME, and fields are JSON with single quotes.
 class Cluster {
@@ -40,7 +40,9 @@ class Cluster {
     if (!objects_.contains(key)) {
       const Key parts = absl::StrSplit(key, '/');
       Json metadata = {{"name", parts.second}, {"uid", absl::StrCat("uid", run.writes.size())}};
-      if (objects_.contains(owner)) metadata["ownerReferences"][0]["uid"] = UidOf(owner);
+      if (objects_.contains(owner))
+        metadata["ownerReferences"][0] = {{"name", objects_[owner]["metadata"]["name"]},
+                                          {"uid", UidOf(owner)}};
       objects_[key] = {{"kind", parts.first}, {"metadata", metadata}};
     }
     objects_[key].merge_patch(
@@ -62,24 +64,10 @@ class Cluster {
         kBuiltIn, owner);
   }
 
-  // Creates a Pod that is not ready yet, and lets time pass.
-  void CreatePod(const std::string& name, int64_t wait_ms, const std::string& image = "db",
-                 const std::string& owner = "App/main") {
-    Put("Pod/" + name,
-        absl::StrCat("'spec':{'restartPolicy':'Always','containers':[{'image':'", image, "'}]}"),
-        WriteRecord::CONTROLLER, owner);
-    now_ms_ += wait_ms;
-  }
-
   void ReplacePod(const std::string& name, WriteRecord::Writer by = WriteRecord::CONTROLLER,
                   const std::string& owner = "App/main") {
     Delete("Pod/" + name, by);
     StartPod(name, owner);
-  }
-
-  void Adopt(const std::string& key, const std::string& owner) {
-    objects_.at(key)["metadata"]["ownerReferences"][0]["uid"] = UidOf(owner);
-    Record(key, kBuiltIn);
   }
 
   // Replaces any earlier Secret by one with a new UUID.
@@ -211,7 +199,6 @@ class Cluster {
     write.set_kind(parts.first);
     write.set_name(parts.second);
     write.set_step(step_);
-    write.set_ms(now_ms_);
     write.set_changed(true);
     write.set_snapshot(run.snapshot = Save());
   }
@@ -242,10 +229,9 @@ class Cluster {
   const Noise noise_;
   std::map<std::string, Json> objects_;
   int32_t step_ = 0;
-  int64_t now_ms_ = 0;
 };
 
-class RecoveryTest : public testing::Test, public Runner {
+class RequirementsTest : public testing::Test, public Runner {
  protected:
   using Play = std::function<void(Cluster&)>;
 
@@ -262,7 +248,8 @@ class RecoveryTest : public testing::Test, public Runner {
     Oracle oracle(reference.run, *this, snapshots_, {.start = reference.start});
     const Verdict verdict = oracle.Check(
         {WholeRun({.snapshot = cluster.start, .fault = fault}, cluster.run)}, {{fault}});
-    forgiven_ = verdict.forgiven;
+    unjudged_.clear();
+    for (const Difference& one : verdict.unjudged) unjudged_.insert(TitleOf(one.object));
     std::string text;
     for (const Difference& one : verdict.differences)
       absl::StrAppend(&text,
@@ -286,121 +273,65 @@ class RecoveryTest : public testing::Test, public Runner {
   const Fault failed_job_ = kFailedJob.At(BeforeStep(0)), unready_ = kUnreadyPod.At(BeforeStep(1));
   const Fault outage_ = kApiOutage.At(WhileIdle(0));
   SnapshotStore snapshots_{Directory()};
-  Texts forgiven_;
+  Texts unjudged_;
 };
 
-TEST_F(RecoveryTest, OnlyASuccessorReplacesAMissingObject) {
-  Expect("bug: ConfigMap settings-1 is missing", outage_, [](Cluster& c) {
-    c.Hit("");
-    if (!c.has_bug())
-      c.Put(c.has_fault() ? "ConfigMap/settings-2" : "ConfigMap/settings-1", "'data':{'size':'2'}");
-    c.Install();
-  });
-}
-
-TEST_F(RecoveryTest, AReplacementWithAnUnrelatedNameIsAWarning) {
-  Expect("warning: Pod db-0 is missing: Pod spare may have replaced it", eviction_, [](Cluster& c) {
-    c.Install();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.StartPod(c.has_bug() ? "spare" : "db-2");
-  });
-}
-
-TEST_F(RecoveryTest, AFenceThatIsNeverLiftedIsAWarning) {
-  Expect("warning: NetworkPolicy fence", eviction_, [](Cluster& c) {
+TEST_F(RequirementsTest, AConfigMapMayBeRenumberedButMustNotGetLost) {
+  Expect("bug: ConfigMap settings-1 is missing", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/settings-1", "'data':{'size':'2'}");
     c.Install();
     if (!c.Evict()) return;
-    c.Put("NetworkPolicy/fence", "");
-    if (!c.has_bug()) c.Delete("NetworkPolicy/fence");
+    c.Delete("ConfigMap/settings-1");
+    if (!c.has_bug()) c.Put("ConfigMap/settings-2", "'data':{'size':'2'}");
   });
 }
 
-TEST_F(RecoveryTest, ARoleThatStaysWithAFailedPodIsAWarning) {
-  for (const std::string usual_leader : {"db-0", "db-1"}) {
-    Expect("ConfigMap routing", eviction_, [&](Cluster& c) {
-      const auto elect = [&](const std::string& pod) {
-        c.Put("ConfigMap/routing", "'data':{'leader':'" + pod + "'}");
-      };
-      elect(c.has_fault() ? "db-0" : usual_leader);
-      c.Install();
-      if (!c.Hit("db-0")) return;
-      c.Put("Pod/db-0", "'status':{'phase':'Failed','conditions':null}", kBuiltIn);
-      c.StartPod("db-2");
-      if (!c.has_bug()) elect("db-2");
-    });
+TEST_F(RequirementsTest, AClaimStaysUnlessAnotherMemberKeepsItsOwn) {
+  for (const bool loses_both : {false, true}) {
+    Expect(
+        absl::StrCat(loses_both ? "bug" : "warning", ": PersistentVolumeClaim data-0 is deleted"),
+        eviction_, [&](Cluster& c) {
+          for (const std::string name : {"data-0", "data-1", "logs-0"})
+            c.Put("PersistentVolumeClaim/" + name, "");
+          c.Install();
+          if (!c.Evict() || !c.has_bug()) return;
+          c.Delete("PersistentVolumeClaim/data-0");
+          if (loses_both) c.Delete("PersistentVolumeClaim/data-1");
+        });
   }
 }
 
-TEST_F(RecoveryTest, ReadyPodsAreCountedForEachOwner) {
+TEST_F(RequirementsTest, AStepThatIsTakenBackMayDeleteItsOwnClaims) {
+  Expect("bug: PersistentVolumeClaim config is deleted", kBrokenRollout.At(WhileIdle(0)),
+         [](Cluster& c) {
+           c.Put("PersistentVolumeClaim/config", "");
+           c.Put("PersistentVolumeClaim/shard", "");
+           c.Install();
+           c.run.was_cut = c.Hit("");
+           if (!c.has_fault()) c.Step();
+           c.Delete("PersistentVolumeClaim/shard");
+           if (c.has_fault()) c.Put("PersistentVolumeClaim/shard", "");
+           if (c.has_bug()) c.Delete("PersistentVolumeClaim/config");
+         });
+}
+
+TEST_F(RequirementsTest, ReadyPodsAreCountedForEachOwner) {
   Expect("bug: App main keeps too few ready Pods", eviction_, [](Cluster& c) {
     c.Install();
     if (!c.Hit("db-0")) return;
     c.Delete("Pod/db-0", kBuiltIn);
-    if (!c.has_bug()) c.StartPod("db-0");
+    if (!c.has_bug()) c.StartPod("spare");
   });
 }
 
-TEST_F(RecoveryTest, TheHealthyReplacementMustStay) {
+TEST_F(RequirementsTest, TheHealthyReplacementMustStay) {
   Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
     c.Install();
     if (c.Evict() && c.has_bug()) c.ReplacePod("db-0");
   });
-  EXPECT_THAT(forgiven_, testing::ElementsAre(testing::HasSubstr("one repair")));
 }
 
-TEST_F(RecoveryTest, AReplacementGetsItsUsualTimeToStart) {
-  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
-    c.CreatePod("db-0", /*wait_ms=*/20'000);
-    c.Install();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.CreatePod("db-0", /*wait_ms=*/c.has_bug() ? 5'000 : 25'000);
-    c.ReplacePod("db-0");
-  });
-}
-
-TEST_F(RecoveryTest, AStartingReplacementMayGoIfItIsOutdated) {
-  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
-    c.CreatePod("db-0", /*wait_ms=*/20'000);
-    c.Install();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.CreatePod("db-0", /*wait_ms=*/5'000, /*image=*/c.has_bug() ? "db" : "older");
-    c.ReplacePod("db-0");
-  });
-}
-
-TEST_F(RecoveryTest, ARolloutMayDeleteAStartingReplacementOnlyIfItIsOutdated) {
-  Expect("bug: Pod db-0 is deleted needlessly", kFailedPod.At(BeforeStep(1)), [](Cluster& c) {
-    c.CreatePod("db-0", /*wait_ms=*/20'000);
-    c.Install();
-    c.Hit("db-0");
-    c.Step();
-    if (c.has_fault()) {
-      c.Delete("Pod/db-0");
-      c.CreatePod("db-0", /*wait_ms=*/5'000, /*image=*/c.has_bug() ? "new" : "db");
-    }
-    c.Delete("Pod/db-0");
-    c.StartPod("db-0", "App/main", "new");
-  });
-}
-
-TEST_F(RecoveryTest, AStepThatRestartsEqualPodsMayRestartAReplacement) {
-  const Play play = [](Cluster& c) {
-    c.CreatePod("db-0", /*wait_ms=*/20'000);
-    c.Install();
-    c.Step();
-    if (c.Hit("db-0")) {
-      c.Delete("Pod/db-0", kBuiltIn);
-      c.CreatePod("db-0", /*wait_ms=*/5'000);
-    }
-    c.ReplacePod("db-0");
-  };
-  EXPECT_EQ(Judge(kEvictedPod.At(BeforeStep(1)), play, Form::kFixed), "");
-}
-
-TEST_F(RecoveryTest, ARolloutMayGiveAReadyReplacementItsTurn) {
+TEST_F(RequirementsTest, ARolloutMayGiveAReadyReplacementItsTurn) {
   const Play play = [](Cluster& c) {
     c.Install();
     c.Step();
@@ -414,99 +345,36 @@ TEST_F(RecoveryTest, ARolloutMayGiveAReadyReplacementItsTurn) {
   EXPECT_EQ(Judge(kEvictedPod.At(BeforeStep(1)), play, Form::kFixed), "");
 }
 
-TEST_F(RecoveryTest, AStartingReplacementThatGoesWithTheVictimsOwnerIsAWarning) {
-  Expect("warning: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
-    const auto install = [&] {
-      c.Put("Group/db", "");
-      c.CreatePod("db-0", /*wait_ms=*/20'000, "db", "Group/db");
-      c.StartPod("db-0", "Group/db");
-      c.Put("App/main", kReady);
-      c.Converge();
+TEST_F(RequirementsTest, ARolloutMustNotStartAnUpdatedReplacementOver) {
+  const Play play = [](Cluster& c) {
+    const auto replace_by = [&](const std::string& image) {
+      c.Delete("Pod/db-0");
+      c.Put("Pod/db-0",
+            "'spec':{'restartPolicy':'Always','containers':[{'image':'" + image + "'}]}");
     };
-    install();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    if (c.has_bug()) c.CreatePod("db-0", /*wait_ms=*/5'000, "db", "Group/db");
-    c.Delete("Group/db");
-    if (c.has_bug()) c.Delete("Pod/db-0", kBuiltIn);
-    install();
-  });
+    c.Install();
+    c.Step();
+    if (c.Hit("db-0")) replace_by(c.has_bug() ? "new" : "db");
+    replace_by("new");
+    c.Put("Pod/db-0", kReady, kBuiltIn);
+  };
+  Expect("bug: Pod db-0 is deleted needlessly", kEvictedPod.At(BeforeStep(1)), play);
 }
 
-TEST_F(RecoveryTest, ASettingThatStaysDifferentIsAWarning) {
-  Expect("warning: ConfigMap settings data.writes is \"off\"", eviction_, [](Cluster& c) {
+TEST_F(RequirementsTest, OtherDifferencesAreListedWithoutAVerdict) {
+  const Play play = [](Cluster& c) {
     c.Put("ConfigMap/settings", "'data':{'writes':'on'}");
     c.Install();
-    if (c.Evict() && c.has_bug()) c.Put("ConfigMap/settings", "'data':{'writes':'off'}");
-  });
-}
-
-TEST_F(RecoveryTest, ASettingMayDifferOnlyInThePodThatItNames) {
-  Expect("warning: ConfigMap settings data.config is", eviction_, [](Cluster& c) {
-    c.Put("ConfigMap/settings", "'data':{'config':'primary=db-0 writes=on'}");
-    c.Install();
     if (!c.Evict()) return;
-    c.Put("ConfigMap/settings", c.has_bug() ? "'data':{'config':'primary=db-1 writes=off'}"
-                                            : "'data':{'config':'primary=db-1 writes=on'}");
-  });
+    c.Put("ConfigMap/settings", "'data':{'writes':'off'}");
+    c.Put("NetworkPolicy/fence", "");
+    c.ReplacePod("db-1");
+  };
+  EXPECT_EQ(Judge(eviction_, play, Form::kFaulty), "");
+  EXPECT_THAT(unjudged_, testing::IsSupersetOf({"ConfigMap settings", "NetworkPolicy fence"}));
 }
 
-TEST_F(RecoveryTest, AListOfPodsKeepsAllMembers) {
-  Expect("warning: ConfigMap settings data.peers is", eviction_, [](Cluster& c) {
-    c.Put("ConfigMap/settings", "'data':{'peers':'db-0,db-1'}");
-    c.Install();
-    if (!c.Evict()) return;
-    c.Put("ConfigMap/settings",
-          c.has_bug() ? "'data':{'peers':'db-1,db-1'}" : "'data':{'peers':'db-1,db-0'}");
-  });
-}
-
-TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedForLackOfANode) {
-  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
-    const auto schedule = [&] { c.Put("Pod/db-0", "'spec':{'nodeName':'east'}", kBuiltIn); };
-    c.CreatePod("db-0", /*wait_ms=*/20'000);
-    schedule();
-    c.StartPod("db-0");
-    c.Converge();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.CreatePod("db-0", /*wait_ms=*/0, /*image=*/c.has_bug() ? "db" : "older");
-    c.ReplacePod("db-0");
-    schedule();
-  });
-}
-
-TEST_F(RecoveryTest, AStartingReplacementIsNotOutdatedByItsNumber) {
-  Expect("bug: Pod db-2 is deleted needlessly", eviction_, [](Cluster& c) {
-    const auto create = [&](const std::string& number, const std::string& image) {
-      c.CreatePod("db-" + number, /*wait_ms=*/5'000, image);
-      c.Put("Pod/db-" + number, "'spec':{'hostname':'member-" + number + "'}");
-    };
-    create("0", "db:3");
-    c.Put("Pod/db-0", kReady, kBuiltIn);
-    c.Converge();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    create("2", c.has_bug() ? "db:3" : "db:2");
-    c.Delete("Pod/db-2");
-    create("3", "db:3");
-    c.Put("Pod/db-3", kReady, kBuiltIn);
-  });
-}
-
-TEST_F(RecoveryTest, ASuccessorDiffersOnlyInItsIdentity) {
-  Expect("warning: Pod db-2 spec.args is", eviction_, [](Cluster& c) {
-    c.Put("Pod/db-0", "'spec':{'args':'id=0 peer=db-1 sync=on'}");
-    c.Install();
-    if (!c.Hit("db-0")) return;
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.StartPod("db-2");
-    c.Put("Pod/db-2", c.has_bug() ? "'spec':{'args':'id=2 peer=db-1 sync=off'}"
-                                  : "'spec':{'args':'id=2 peer=db-1 sync=on'}");
-  });
-}
-
-TEST_F(RecoveryTest, AReplacementMustStayEvenIfTheFailedPodIsKept) {
+TEST_F(RequirementsTest, AReplacementMustStayEvenIfTheFailedPodIsKept) {
   Expect("bug: Pod db-2 is deleted needlessly", kFailedPod.At(WhileIdle(0)), [](Cluster& c) {
     c.Install();
     if (!c.has_fault()) return;
@@ -517,38 +385,19 @@ TEST_F(RecoveryTest, AReplacementMustStayEvenIfTheFailedPodIsKept) {
   });
 }
 
-TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
-  const Play play = [](Cluster& c) {
+TEST_F(RequirementsTest, AReplacementMayGoForGoodIfTheVictimRecovers) {
+  Expect("bug: Pod db-2 is deleted needlessly", lost_node_, [](Cluster& c) {
     c.Install();
-    if (c.Evict() && c.has_bug()) c.ReplacePod("db-1");
-  };
-  Expect("warning: Pod db-1 is deleted needlessly", eviction_, play);
-  EXPECT_THAT(Judge(eviction_, play, Form::kFaulty), testing::Not(testing::HasSubstr("db-0")));
-}
-
-TEST_F(RecoveryTest, ARepairMayWithdrawAnObjectOnlyOnce) {
-  Expect("bug: Service db is deleted needlessly", eviction_, [](Cluster& c) {
-    c.Put("Service/db", "");
-    c.Install();
-    if (!c.Evict() || !c.has_bug()) return;
-    for (int i = 0; i < 2; ++i) {
-      c.Delete("Service/db");
-      c.Put("Service/db", "");
-    }
-  });
-}
-
-TEST_F(RecoveryTest, ASurplusPodIsAWarningButAFailedVictimIsNot) {
-  Expect("warning: Pod db-2 is extra", lost_node_, [](Cluster& c) {
-    c.Install();
-    if (!c.Hit("db-0")) return;
+    if (!c.has_fault()) return;
     c.FailProbe("db-0");
     c.StartPod("db-2");
-    c.Put("Pod/db-0", c.has_bug() ? kReady : "'status':{'phase':'Failed'}", kBuiltIn);
+    c.Put("Pod/db-0", kReady, kBuiltIn);
+    c.Delete("Pod/db-2");
+    if (c.has_bug()) c.StartPod("db-2");
   });
 }
 
-TEST_F(RecoveryTest, AVictimMayBeReplacedBeforeTheStepIsApplied) {
+TEST_F(RequirementsTest, AVictimMayBeReplacedBeforeTheStepIsApplied) {
   Expect("bug: Pod db-0 is deleted needlessly", unready_, [](Cluster& c) {
     c.Install();
     c.FailProbe("db-0");
@@ -559,7 +408,7 @@ TEST_F(RecoveryTest, AVictimMayBeReplacedBeforeTheStepIsApplied) {
   });
 }
 
-TEST_F(RecoveryTest, OnlyTheVictimsWorkMayBeRepeated) {
+TEST_F(RequirementsTest, OnlyTheVictimsWorkMayBeRepeated) {
   Expect("bug: Job step-1 was run more than once", failed_job_, [](Cluster& c) {
     c.RunJob("step-1");
     if (c.has_fault()) c.RunJob("step-2", /*succeeds=*/false);
@@ -568,7 +417,7 @@ TEST_F(RecoveryTest, OnlyTheVictimsWorkMayBeRepeated) {
   });
 }
 
-TEST_F(RecoveryTest, ARetryThatHasSucceededMustNotRunAgain) {
+TEST_F(RequirementsTest, ARetryThatHasSucceededMustNotRunAgain) {
   Expect("bug: Job step was run more than once", failed_job_, [](Cluster& c) {
     if (c.has_fault()) c.RunJob("step", /*succeeds=*/false);
     c.RunJob("step");
@@ -576,7 +425,7 @@ TEST_F(RecoveryTest, ARetryThatHasSucceededMustNotRunAgain) {
   });
 }
 
-TEST_F(RecoveryTest, AFailureDoesNotExcuseTheLossOfEarlierWork) {
+TEST_F(RequirementsTest, AFailureDoesNotExcuseTheLossOfEarlierWork) {
   Expect("bug: ConfigMap settings is missing", kFailedJob.At(BeforeStep(1)), [](Cluster& c) {
     c.Put("ConfigMap/settings", "");
     c.Install();
@@ -588,8 +437,8 @@ TEST_F(RecoveryTest, AFailureDoesNotExcuseTheLossOfEarlierWork) {
   });
 }
 
-TEST_F(RecoveryTest, SuccessNeedsTheWorkThatSucceedsWithoutFaults) {
-  Expect("bug: App main falsely reports success", failed_job_, [](Cluster& c) {
+TEST_F(RequirementsTest, WorkThatSucceedsWithoutFaultsMustSucceed) {
+  Expect("bug: Job step never succeeds", failed_job_, [](Cluster& c) {
     c.RunJob("step", !c.has_fault());
     if (c.has_fault() && !c.has_bug()) c.RunJob("step-2");
     c.RunJob("other");
@@ -599,15 +448,15 @@ TEST_F(RecoveryTest, SuccessNeedsTheWorkThatSucceedsWithoutFaults) {
   });
 }
 
-TEST_F(RecoveryTest, TheSampleMustBecomeReadyAgain) {
+TEST_F(RequirementsTest, TheSampleMustBecomeReadyAgain) {
   Expect("bug: App main never becomes Ready", eviction_, [](Cluster& c) {
     c.Install();
     if (c.Evict() && c.has_bug()) c.Put("App/main", kNotReady);
   });
 }
 
-TEST_F(RecoveryTest, AnUnmetExpectationShowsItsValues) {
-  Expect("bug: the cluster never meets `expect` after an API outage: found 4, expected 3", outage_,
+TEST_F(RequirementsTest, AnUnmetExpectationShowsItsValues) {
+  Expect("bug: the cluster never meets `expect` after an eviction: found 4, expected 3", eviction_,
          [](Cluster& c) {
            c.Hit("");
            protocol::InvariantResult& result = *c.Converge().add_final_expectations();
@@ -616,7 +465,7 @@ TEST_F(RecoveryTest, AnUnmetExpectationShowsItsValues) {
          });
 }
 
-TEST_F(RecoveryTest, AServiceKeepsItsNumberOfEndpoints) {
+TEST_F(RequirementsTest, AServiceKeepsItsNumberOfEndpoints) {
   Expect("bug: Service db keeps too many endpoints", eviction_, [](Cluster& c) {
     c.endpoints = {"db-0"};
     c.Install();
@@ -625,15 +474,7 @@ TEST_F(RecoveryTest, AServiceKeepsItsNumberOfEndpoints) {
   });
 }
 
-TEST_F(RecoveryTest, AReplacementGetsTheUsualLabels) {
-  Expect("bug: Pod db-0 never gets metadata.labels.role", eviction_, [](Cluster& c) {
-    c.Put("Pod/db-0", "'metadata':{'labels':{'role':'primary'}}");
-    c.Install();
-    if (c.Evict() && !c.has_bug()) c.Put("Pod/db-0", "'metadata':{'labels':{'role':'replica'}}");
-  });
-}
-
-TEST_F(RecoveryTest, NoFieldKeepsTheAddressOfALostPod) {
+TEST_F(RequirementsTest, NoFieldKeepsTheAddressOfALostPod) {
   Expect("bug: ConfigMap peers data.host keeps the address", eviction_, [](Cluster& c) {
     c.Put("Pod/db-0", "'status':{'podIP':'10.0.0.1'}");
     c.Put("ConfigMap/peers", "'data':{'host':'10.0.0.1'}");
@@ -644,32 +485,7 @@ TEST_F(RecoveryTest, NoFieldKeepsTheAddressOfALostPod) {
   });
 }
 
-TEST_F(RecoveryTest, TheControllerReactsToALaterStep) {
-  Expect("bug: the controller leaves a step undone", outage_, [](Cluster& c) {
-    c.Install();
-    c.Hit("");
-    c.Step();
-    if (!c.has_bug()) c.Put("App/main", "'status':{'steps':1}");
-  });
-}
-
-TEST_F(RecoveryTest, AFailoverMayDoTheWorkOfALaterStep) {
-  const Play play = [](Cluster& c) {
-    c.Put("App/main", "'status':{'primary':'db-0','failovers':0}");
-    c.Install();
-    const std::string elected = c.has_bug() ? "db-2" : "db-1";
-    if (c.Evict()) {
-      c.Put("App/main", "'status':{'primary':'" + elected + "','failovers':1}");
-      c.Converge();
-    }
-    c.Step();
-    if (!c.has_fault()) c.Put("App/main", "'status':{'primary':'db-1'}");
-  };
-  EXPECT_THAT(Judge(eviction_, play, Form::kFaulty), testing::HasSubstr("leaves a step undone"));
-  EXPECT_THAT(Judge(eviction_, play, Form::kFixed), testing::Not(testing::HasSubstr("bug")));
-}
-
-TEST_F(RecoveryTest, TheValuesOfALaterStepArrive) {
+TEST_F(RequirementsTest, AfterAnApiOutageTheStateEqualsThatOfTheReferenceRun) {
   Expect("bug: ConfigMap settings data.image is", outage_, [](Cluster& c) {
     c.Put("App/main", "'spec':{'image':'old'}");
     c.Put("ConfigMap/settings", "'data':{'image':'old'}");
@@ -681,18 +497,7 @@ TEST_F(RecoveryTest, TheValuesOfALaterStepArrive) {
   });
 }
 
-TEST_F(RecoveryTest, ARecordOfARepairGoesWithItsResource) {
-  Expect("bug: Secret incident is extra", eviction_, [](Cluster& c) {
-    c.Install();
-    if (c.Evict()) c.Put("Secret/incident", "");
-    c.Finish();
-    c.Step();
-    c.Delete("App/main", kBuiltIn);
-    if (!c.has_bug()) c.Delete("Secret/incident", kBuiltIn);
-  });
-}
-
-TEST_F(RecoveryTest, ADeletionEndsWithoutTheUsersInputs) {
+TEST_F(RequirementsTest, ADeletionEndsWithoutTheUsersInputs) {
   Expect("bug: App main is stuck in deletion", kDeletedInputs.At(BeforeStep(1)), [](Cluster& c) {
     c.Install();
     c.Hit("");
@@ -702,7 +507,7 @@ TEST_F(RecoveryTest, ADeletionEndsWithoutTheUsersInputs) {
   });
 }
 
-TEST_F(RecoveryTest, ARollbackRemovesTheBrokenPods) {
+TEST_F(RequirementsTest, ARollbackRemovesTheBrokenPods) {
   Expect("bug: Pod db-2 keeps the broken revision", kBrokenRollout.At(WhileIdle(0)),
          [](Cluster& c) {
            c.Install();
@@ -713,7 +518,7 @@ TEST_F(RecoveryTest, ARollbackRemovesTheBrokenPods) {
          });
 }
 
-TEST_F(RecoveryTest, AReadyPodTakesOverWhileTheNodeIsLost) {
+TEST_F(RequirementsTest, AReadyPodTakesOverWhileTheNodeIsLost) {
   Expect("bug: Service db has no endpoint while a node is lost", lost_node_, [](Cluster& c) {
     c.endpoints = {"db-0"};
     c.Install();
@@ -725,20 +530,7 @@ TEST_F(RecoveryTest, AReadyPodTakesOverWhileTheNodeIsLost) {
   });
 }
 
-TEST_F(RecoveryTest, ALostPodWithASuccessorDoesNotKeepTheSampleUnready) {
-  Expect("bug: App main stays unready while a node is lost", lost_node_, [](Cluster& c) {
-    c.Install();
-    if (!c.has_fault()) return;
-    c.FailProbe("db-0");
-    c.Delete("Pod/db-0", kBuiltIn);
-    c.StartPod("db-2");
-    if (c.has_bug()) c.Put("App/main", kNotReady);
-    c.EndFault();
-    c.Put("App/main", kReady);
-  });
-}
-
-TEST_F(RecoveryTest, AnInvariantCountsIfAStatefulSetStopsAnotherPod) {
+TEST_F(RequirementsTest, AnInvariantCountsIfAStatefulSetStopsAnotherPod) {
   Expect("bug: the cluster violates the invariant", unready_, [](Cluster& c) {
     c.Put("StatefulSet/db", "");
     c.Install("StatefulSet/db");
@@ -753,7 +545,7 @@ TEST_F(RecoveryTest, AnInvariantCountsIfAStatefulSetStopsAnotherPod) {
   });
 }
 
-TEST_F(RecoveryTest, AnInvariantCountsIfTheVictimsSuccessorDiffers) {
+TEST_F(RequirementsTest, AnInvariantCountsIfTheVictimsSuccessorDiffers) {
   Expect("bug: the cluster violates the invariant", eviction_, [](Cluster& c) {
     c.Install();
     if (!c.Hit("db-0")) return;
@@ -763,7 +555,7 @@ TEST_F(RecoveryTest, AnInvariantCountsIfTheVictimsSuccessorDiffers) {
   });
 }
 
-TEST_F(RecoveryTest, ARolloutReplacesTheUnreadyPodFirst) {
+TEST_F(RequirementsTest, ARolloutReplacesTheUnreadyPodFirst) {
   Expect(
       "bug: App main loses a healthy Pod while another is unready: stopping Pod db-1 leaves 0 "
       "ready",
@@ -776,7 +568,7 @@ TEST_F(RecoveryTest, ARolloutReplacesTheUnreadyPodFirst) {
       });
 }
 
-TEST_F(RecoveryTest, AStatefulSetsRolloutCountsOnlyIfTheControllerPacesIt) {
+TEST_F(RequirementsTest, AStatefulSetsRolloutCountsOnlyIfTheControllerPacesIt) {
   Expect("bug: App main loses a healthy Pod", unready_, [](Cluster& c) {
     c.Put("StatefulSet/db", "");
     c.Install("StatefulSet/db");
@@ -789,7 +581,7 @@ TEST_F(RecoveryTest, AStatefulSetsRolloutCountsOnlyIfTheControllerPacesIt) {
   });
 }
 
-TEST_F(RecoveryTest, AScaleDownMayRemoveOnlyItsOwnPods) {
+TEST_F(RequirementsTest, AScaleDownMayRemoveOnlyItsOwnPods) {
   Expect("bug: App main loses a healthy Pod while another is unready: stopping Pod db-1", unready_,
          [](Cluster& c) {
            c.StartPod("db-2");
@@ -803,21 +595,7 @@ TEST_F(RecoveryTest, AScaleDownMayRemoveOnlyItsOwnPods) {
          });
 }
 
-TEST_F(RecoveryTest, OnlyAStatefulSetItselfMayWaitForAnUnreadyPod) {
-  Expect("bug: Pod db-0 is not replaced while it is unready", unready_, [](Cluster& c) {
-    c.Put("StatefulSet/db", "");
-    c.Install("StatefulSet/db");
-    c.FailProbe("db-0");
-    c.Step();
-    const std::string changed = "'spec':{'template':{'image':'new'}}";
-    if (!c.has_bug()) c.Put("StatefulSet/db", changed);
-    c.EndFault();
-    c.Put("StatefulSet/db", changed);
-    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
-  });
-}
-
-TEST_F(RecoveryTest, ANewClaimOfSuccessWaitsForThePods) {
+TEST_F(RequirementsTest, ANewClaimOfSuccessWaitsForThePods) {
   Expect("warning: App main reports success while its Pods are unready",
          kPendingPods.At(BeforeStep(0)), [](Cluster& c) {
            c.StartPod("db-0");
@@ -828,7 +606,7 @@ TEST_F(RecoveryTest, ANewClaimOfSuccessWaitsForThePods) {
          });
 }
 
-TEST_F(RecoveryTest, AClaimOfSuccessWaitsForTheLastPodToo) {
+TEST_F(RequirementsTest, AClaimOfSuccessWaitsForTheLastPodToo) {
   Expect("warning: App main reports success", kPendingPods.At(BeforeStep(0)), [](Cluster& c) {
     c.StartPod("db-0");
     c.FailProbe("db-0");
@@ -840,7 +618,7 @@ TEST_F(RecoveryTest, AClaimOfSuccessWaitsForTheLastPodToo) {
   });
 }
 
-TEST_F(RecoveryTest, OnlyTheConditionFailedReportsAFailure) {
+TEST_F(RequirementsTest, OnlyTheConditionFailedReportsAFailure) {
   const Play play = [](Cluster& c) {
     c.RunJob("step", !c.has_fault());
     if (c.has_bug()) return;
@@ -855,7 +633,7 @@ TEST_F(RecoveryTest, OnlyTheConditionFailedReportsAFailure) {
               testing::ContainsRegex("^warning: App main never.*status.message: still running"));
 }
 
-TEST_F(RecoveryTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
+TEST_F(RequirementsTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
   for (const bool is_same_object : {false, true}) {
     Expect(is_same_object ? "bug: Pod db-0 violates the invariant safe: part 2"
                           : "bug: Pod db-1 violates",
@@ -873,7 +651,7 @@ TEST_F(RecoveryTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
   }
 }
 
-TEST_F(RecoveryTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
+TEST_F(RequirementsTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
   Expect("bug: App main loses a healthy Pod", unready_, [](Cluster& c) {
     c.Put("Deployment/shard-0", "");
     c.Put("Deployment/shard-1", "");
@@ -888,40 +666,7 @@ TEST_F(RecoveryTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
   });
 }
 
-TEST_F(RecoveryTest, MembersWithUnrelatedNamesArePeersByTheirOwnerOrService) {
-  for (const std::string owner : {"App/main", "Rack/west"}) {
-    Expect("bug: App main loses a healthy Pod", unready_, [&](Cluster& c) {
-      if (owner != "App/main") c.endpoints = {"east", "west"};
-      c.Put(owner, "");
-      c.StartPod("east");
-      c.StartPod("west", owner);
-      c.Converge();
-      c.FailProbe("east");
-      c.Step();
-      if (!c.has_bug()) c.ReplacePod("east");
-      c.ReplacePod("west", WriteRecord::CONTROLLER, owner);
-      if (c.has_bug()) c.ReplacePod("east");
-    });
-  }
-}
-
-TEST_F(RecoveryTest, ARecreatedStatefulSetAlsoRollsByItsOwnRules) {
-  Expect("bug: Pod db-0 is not replaced while it is unready", unready_, [](Cluster& c) {
-    c.Put("StatefulSet/db", "");
-    c.Install("StatefulSet/db");
-    c.FailProbe("db-0");
-    c.Step();
-    if (c.has_bug()) c.EndFault();
-    c.Delete("StatefulSet/db");
-    c.Put("StatefulSet/db", "'spec':{'template':{'image':'new'}}");
-    for (const char* pod : {"Pod/db-0", "Pod/db-1"}) c.Adopt(pod, "StatefulSet/db");
-    c.ReplacePod("db-1", kBuiltIn, "StatefulSet/db");
-    if (!c.has_bug()) c.EndFault();
-    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
-  });
-}
-
-TEST_F(RecoveryTest, OnlyTheVictimsKeysMayBeReplaced) {
+TEST_F(RequirementsTest, OnlyTheVictimsKeysMayBeReplaced) {
   Expect("bug: Secret db-1-key data.key is replaced", eviction_, [](Cluster& c) {
     c.StartPod("db-0");
     c.IssueKey("token", "Pod/db-0");
@@ -935,29 +680,7 @@ TEST_F(RecoveryTest, OnlyTheVictimsKeysMayBeReplaced) {
   });
 }
 
-TEST_F(RecoveryTest, FinishedWorkMustNotRunAgainUnderTheNextNumber) {
-  Expect("bug: Job migrate-2 was run more than once", eviction_, [](Cluster& c) {
-    c.RunJob("migrate-1");
-    c.Install();
-    if (!c.Evict() || !c.has_bug()) return;
-    c.Delete("Pod/migrate-1");
-    c.Delete("Job/migrate-1");
-    c.RunJob("migrate-2");
-  });
-}
-
-TEST_F(RecoveryTest, OnlyARuleForgivesAnotherValue) {
-  const Play play = [](Cluster& c) {
-    c.Install();
-    c.Hit("");
-  };
-  for (const Fault& fault : {outage_, kDeletedInputs.At(BeforeStep(1))}) {
-    EXPECT_EQ(Judge(fault, play, Form::kFixed, Noise::kMessage), "");
-    EXPECT_THAT(forgiven_, testing::SizeIs(1));
-  }
-}
-
-TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
+TEST_F(RequirementsTest, ASettingMayMoveButMustNotGetLost) {
   Expect("bug: ConfigMap east data.writes is not set", eviction_, [](Cluster& c) {
     c.Put("ConfigMap/east", "'data':{'writes':'on'}");
     c.Put("ConfigMap/west", "");
@@ -968,44 +691,7 @@ TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
   });
 }
 
-TEST_F(RecoveryTest, AFailedSampleDoesNotExcuseAnother) {
-  Expect("warning: App next never becomes Ready", failed_job_, [](Cluster& c) {
-    c.RunJob("step", !c.has_fault());
-    c.Put("App/main",
-          c.has_fault() ? "'status':{'conditions':[{'type':'Failed','status':'True'}]}" : kReady);
-    c.Put("App/next", c.has_bug() ? kNotReady : kReady, WriteRecord::CONTROLLER, /*owner=*/"");
-  });
-}
-
-TEST_F(RecoveryTest, ALabelMayMoveToAPodWithAnUnrelatedName) {
-  Expect("bug: Pod db-0 never gets metadata.labels.primary", eviction_, [](Cluster& c) {
-    const std::string label = "'metadata':{'labels':{'primary':'yes'}}";
-    c.Put("Pod/db-0", label);
-    c.StartPod("standby");
-    c.Install();
-    if (c.Evict() && !c.has_bug()) c.Put("Pod/standby", label);
-  });
-}
-
-TEST_F(RecoveryTest, SuccessNeedsNoWorkThatItPrecedesWithoutFaults) {
-  const Play play = [](Cluster& c) {
-    c.Hit("");
-    c.Put("App/main", kReady);
-    c.RunJob("telemetry", !c.has_fault());
-  };
-  EXPECT_EQ(Judge(failed_job_, play, Form::kFixed), "");
-}
-
-TEST_F(RecoveryTest, ARetryWithAnotherNameAndCommandIsAWarning) {
-  Expect("warning: App main falsely reports success", failed_job_, [](Cluster& c) {
-    c.RunJob("copy", !c.has_fault());
-    if (c.has_fault()) c.RunJob("retry");
-    if (c.has_bug()) c.Put("Pod/retry", "'spec':{'containers':[{'args':['--resume']}]}");
-    c.Put("App/main", kReady);
-  });
-}
-
-TEST_F(RecoveryTest, AFindingNamesTheDeletedReplacementAndNotTheVictim) {
+TEST_F(RequirementsTest, AFindingNamesTheDeletedReplacementAndNotTheVictim) {
   Expect("bug: Pod db-2 is deleted needlessly", eviction_, [](Cluster& c) {
     c.Install();
     if (!c.Hit("db-0")) return;
@@ -1018,4 +704,4 @@ TEST_F(RecoveryTest, AFindingNamesTheDeletedReplacementAndNotTheVictim) {
 }
 
 }  // namespace
-}  // namespace try_::recovery_test
+}  // namespace try_::requirements_test
