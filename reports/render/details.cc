@@ -110,6 +110,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
       cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);
   add("logged", cause.logged_error());
+  for (const std::string& question : cause.questions()) add("question", question);
   add("workloads", absl::StrJoin(cause.workloads(), ", "));
   add("risk", cause.risk());
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));

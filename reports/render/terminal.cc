@@ -52,7 +52,8 @@ std::string RenderTerminal(const Result& result) {
   for (const std::string& notice : NoticesOf(result, {.warnings = false, .assumptions = false}))
     absl::StrAppend(&text, notice, "\n");
   for (const CauseReport& cause : result.warnings()) {
-    text += CauseText(absl::StrCat("WARNING ", cause.number()), cause, DetailsOf(cause));
+    const char* word = cause.questions().empty() ? "WARNING " : "UNCONFIRMED ";
+    text += CauseText(absl::StrCat(word, cause.number()), cause, DetailsOf(cause));
   }
   for (const CauseReport& cause : result.causes()) {
     text += CauseText(absl::StrCat("BUG ", cause.number()), cause, DetailsOf(cause));

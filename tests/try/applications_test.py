@@ -195,13 +195,32 @@ class TestPostgres:
 class TestRestApi:
     @pytest.mark.parametrize("host", ["api.example.com", "localhost"])
     def test_a_repeated_post_is_an_extra_entry(self, stopgap, host):
-        settings = {"rest-api": REST_API | {"generated": {"id": "$number"}}, "hosts": [host],
+        api = REST_API | {"generated": {"id": "$number"}, "confirmed": ["POST /users"]}
+        settings = {"rest-api": api, "hosts": [host],
                     "env": [f"API={host}:8000"], "faults": ["crash", "lost-response"]}
         output = stopgap(1, "try", "adds_user", settings)
         assert "Extra external entry app/api./users." in output
         assert f"POST Host {host} /users" in output
         assert "wrote to the application (1)" in output
         assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")
+
+    def test_a_repeated_post_is_unconfirmed_without_the_setting(self, stopgap):
+        output = stopgap(3, "try", "adds_user", {"rest-api": REST_API, "hosts": ["api.example.com"]})
+        assert "BUG" not in output
+        assert re.search(r"(?s)UNCONFIRMED 1.*identical POST /users twice. What does the real API do"
+                         r".*`confirmed:\s+\[POST\s+/users]`.*verdict: inconclusive", output)
+
+    def test_a_new_error_is_a_guess_but_an_injected_one_is_not(self, stopgap):
+        settings = {"rest-api": REST_API | {"keys": ["name"]}, "hosts": ["api.example.com"]}
+        assert "answered POST /users with 409" in stopgap(3, "try", "adds_user", settings)
+        assert "BUG 1  Missing external entry" in stopgap(
+            1, "try", "adds_user", settings | {"faults": ["lost-request"]}, "careless")
+
+    def test_the_stub_script_answers_instead(self, stopgap):
+        script = TREE / "try/sandbox/recipes/rest/stub.py"
+        settings = {"app-stub": f"{table.PYTHON} {script} 8000", "hosts": ["api.example.com"]}
+        assert "Ready is not set" in stopgap(1, "try", "adds_user", settings | {"faults": ["lost-response"]})
+        stopgap(0, "try", "adds_user", settings, "fixed")
 
     def test_a_write_with_a_fixed_answer_is_named_as_unchecked(self, stopgap):
         api = REST_API | {"answers": {"/**": {"status": "ok"}}}

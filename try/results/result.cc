@@ -96,6 +96,8 @@ reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
                     search.session.campaign().horizon());
   }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
+  for (const size_t at : cause.results)
+    AddQuestions(search.exploration.results[at].questions, report);
   AddPlaces(run, search, report);
   report.set_logged_error(FirstNewError(run.history, *search.reference.run));
   report.set_faults(report.injected_faults_size());

@@ -99,9 +99,17 @@ std::string FindingsText(const Result& result) {
   constexpr int kWarningsMax = 5;
   std::string text;
   for (const reports::CauseReport& bug : result.causes()) text += BugText(bug) + "\n";
-  for (int at = 0; at < std::min(result.warnings_size(), kWarningsMax); ++at)
-    absl::StrAppend(&text, "WARNING ", at + 1, "  ", result.warnings(at).title(), "\n",
-                    Row("actual", result.warnings(at).actual()));
+  Texts asked;
+  for (int at = 0; at < std::min(result.warnings_size(), kWarningsMax); ++at) {
+    const reports::CauseReport& warning = result.warnings(at);
+    const bool is_unconfirmed = !warning.questions().empty();
+    absl::StrAppend(&text, is_unconfirmed ? "UNCONFIRMED " : "WARNING ", at + 1, "  ",
+                    warning.title(), "\n", Row("actual", warning.actual()));
+    if (is_unconfirmed) text += Row("faults", absl::StrJoin(warning.injected_faults(), "; then "));
+    for (const std::string& question : warning.questions()) {
+      if (asked.insert(question).second) text += Row("question", question, /*lines_max=*/4);
+    }
+  }
   if (result.warnings_size() > kWarningsMax)
     absl::StrAppend(&text, "and ", Plural(result.warnings_size() - kWarningsMax, "more warning"),
                     "\n");

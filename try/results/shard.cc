@@ -87,6 +87,7 @@ void Regroup(Findings& findings) {
     for (const size_t i : absl::MakeSpan(component).subspan(1)) {
       finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
       finding.mutable_shard()->MergeFrom(all[i].shard());
+      AddQuestions({all[i].questions().begin(), all[i].questions().end()}, finding);
       for (const std::string& name : all[i].workloads()) {
         if (!absl::c_linear_search(finding.workloads(), name)) finding.add_workloads(name);
       }
@@ -95,9 +96,11 @@ void Regroup(Findings& findings) {
     *finding.mutable_shard()->mutable_complexity() = shown.complexity();
     finding.mutable_shard()->set_harm(shown.harm());
   }
-  std::stable_sort(
-      findings.pointer_begin(), findings.pointer_end(),
-      [](const auto* a, const auto* b) { return a->shard().harm() < b->shard().harm(); });
+  std::stable_sort(findings.pointer_begin(), findings.pointer_end(),
+                   [](const auto* a, const auto* b) {
+                     return std::pair(a->questions().empty(), a->shard().harm()) <
+                            std::pair(b->questions().empty(), b->shard().harm());
+                   });
   for (int at = 0; at < findings.size(); ++at) findings[at].set_number(at + 1);
 }
 
@@ -177,6 +180,12 @@ void Summarize(reports::CauseReport& report) {
   titles.erase(report.title());
   report.mutable_also_violates()->Assign(titles.begin(), titles.end());
   report.set_match(config::MatchText(AcceptanceOf(finding)));
+}
+
+void AddQuestions(const Texts& questions, CauseReport& finding) {
+  for (const std::string& question : questions) {
+    if (!absl::c_linear_search(finding.questions(), question)) finding.add_questions(question);
+  }
 }
 
 void DropWeakerFindings(reports::Result& result) {

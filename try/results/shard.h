@@ -31,6 +31,9 @@ void DescribeShard(const SearchView& search, const Environment& environment, rep
 // and numbers them with the gravest first.
 void RegroupFindings(reports::Result& merged);
 
+// Appends the questions that a finding does not have yet.
+void AddQuestions(const Texts& questions, reports::CauseReport& finding);
+
 }  // namespace try_
 
 #endif  // TRY_RESULTS_SHARD_H_

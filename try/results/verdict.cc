@@ -135,6 +135,15 @@ void SettleFindings(Result& result) {
   }
 }
 
+size_t UnconfirmedIn(const Result& result) {
+  return absl::c_count_if(result.warnings(),
+                          [](const auto& one) { return !one.questions().empty(); });
+}
+
+std::string UnconfirmedText(const Result& result) {
+  return Plural(UnconfirmedIn(result), "unconfirmed finding");
+}
+
 using Remarks = std::vector<std::string>;
 
 void AddRuleCounts(const Result& result, Remarks& remarks) {
@@ -151,7 +160,10 @@ Remarks RemarksOn(const Result& result) {
   Remarks remarks;
   if (campaign.planned_runs() > 0) remarks.push_back(SelectionText(result));
   remarks.insert(remarks.end(), campaign.limits().begin(), campaign.limits().end());
-  if (!result.warnings().empty()) remarks.push_back(Plural(result.warnings_size(), "warning"));
+  if (!result.causes().empty() && UnconfirmedIn(result) > 0)
+    remarks.push_back(UnconfirmedText(result));
+  if (const size_t warnings = result.warnings_size() - UnconfirmedIn(result); warnings > 0)
+    remarks.push_back(Plural(warnings, "warning"));
   if (!campaign.untested().empty())
     remarks.push_back(Plural(campaign.untested_size(), "untested fault"));
   const bool has_reference_run = !campaign.writes().empty();
@@ -191,6 +203,18 @@ void RequireTriggers(Result& result) {
     AddIncompleteCheck(file, "inconclusive; " + file + " no longer reaches a fault", result);
 }
 
+// A reader of the checks alone, as in JUnit, must not see a pass either.
+void RequireConfirmation(Result& result) {
+  for (reports::Check& check : *result.mutable_checks()) {
+    for (const reports::CauseReport& warning : result.warnings()) {
+      if (warning.questions().empty() || !absl::c_linear_search(check.warning(), warning.number()))
+        continue;
+      check.set_status(reports::Check::incomplete);
+      check.set_message(absl::StrCat("unconfirmed: ", warning.title(), "\n", warning.questions(0)));
+    }
+  }
+}
+
 // A verdict and the start of its headline.
 struct Conclusion {
   CampaignReport::Verdict verdict;
@@ -201,6 +225,10 @@ Conclusion ConclusionOf(const Result& result) {
   if (!result.causes().empty()) {
     const char* when = result.campaign().interrupted() ? " before the run was interrupted" : "";
     return {CampaignReport::failed, Plural(result.causes_size(), "bug") + when};
+  }
+  if (UnconfirmedIn(result) > 0) {
+    return {CampaignReport::inconclusive, absl::StrCat("inconclusive; ", UnconfirmedText(result),
+                                                       ", after a guess of `rest-api`")};
   }
   const bool lacks_evidence = result.campaign().lacks_evidence();
   if (!result.inconclusive().empty() && !lacks_evidence) {
@@ -233,8 +261,9 @@ Conclusion ConclusionOf(const std::vector<Result>& workloads, const Result& all)
                          undecided > 0 ? absl::StrCat("; ", undecided, " without a verdict") : "")};
   }
   if (undecided > 0) {
-    const CampaignReport::Verdict verdict =
-        all.inconclusive().empty() ? CampaignReport::undecided : CampaignReport::inconclusive;
+    const CampaignReport::Verdict verdict = all.inconclusive().empty() && UnconfirmedIn(all) == 0
+                                                ? CampaignReport::undecided
+                                                : CampaignReport::inconclusive;
     return {verdict,
             absl::StrCat(CampaignReport::Verdict_Name(verdict), " in ", undecided, " of ", total)};
   }
@@ -303,6 +332,7 @@ void Conclude(Result& result) {
     RequireAFault(result);
   }
   SettleFindings(result);
+  if (!result.has_shard()) RequireConfirmation(result);
   Remarks remarks = RemarksOn(result);
   // Without a bug, the summary itself gives the reason why a search is incomplete.
   const bool may_have_more_bugs =

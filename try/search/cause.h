@@ -25,9 +25,11 @@ struct RunResult {
   // The index of its first fault in the whole plan, and then among the runs that followed each run.
   std::vector<uint32_t> position = {};
   Lead lead = {};
-  bool is_unconfirmed = false;  // Whether a limit has prevented a verdict.
+  bool is_unconfirmed = false;  // Whether a limit or a guess has prevented a verdict.
   Differences unjudged = {};    // As in Verdict.
   Texts forgiven = {};          // As in Verdict.
+  // See QuestionAbout. If there is any, the differences would be errors if the user confirmed them.
+  Texts questions = {};
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }

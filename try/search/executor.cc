@@ -93,7 +93,7 @@ bool Executor::MayExtend(const RunResult& result) const {
   const bool has_known_bug = absl::c_any_of(result.rules, [&](size_t rule) {
     return IsForKnownBug(session_.campaign().rules(static_cast<int>(rule)));
   });
-  return !is_prefix && !HasError(result.differences) && !has_known_bug;
+  return !is_prefix && !HasError(result.differences) && !has_known_bug && result.questions.empty();
 }
 
 // Returns whether a shortcut in the last run of a history may have hidden or caused a difference.
@@ -109,7 +109,7 @@ bool Executor::NeedsWholeRun(const History& history) {
   if (is_shortened && !HasRejoined(run, *reference_.run, session_.snapshots())) return true;
   const RunResult result = judge_.ResultOf(history);
   if (is_shortened) return !result.differences.empty() || !result.rules.empty();
-  return HasError(result.differences);
+  return HasError(result.differences) || !result.questions.empty();
 }
 
 void Executor::RunFirst(size_t count) {

@@ -4,10 +4,19 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "try/config/campaign.h"
+#include "try/search/guesses.h"
 #include "try/search/injected.h"
 #include "try/search/replayer.h"
 
 namespace try_ {
+namespace {
+
+void MakeUnconfirmed(RunResult& run) {
+  run.is_unconfirmed = true;
+  for (Difference& one : run.differences) one.severity = Severity::kWarning;
+}
+
+}  // namespace
 
 std::string HarmIdOf(const Difference& difference, const Session& session) {
   return session.options().id_of(
@@ -17,8 +26,7 @@ std::string HarmIdOf(const Difference& difference, const Session& session) {
 
 // Makes the differences warnings, and the search incomplete.
 void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
-  run.is_unconfirmed = true;
-  for (Difference& one : run.differences) one.severity = Severity::kWarning;
+  MakeUnconfirmed(run);
   const std::string line = "a difference is unconfirmed, because " + reason;
   if (!absl::c_linear_search(withheld_, line)) withheld_.push_back(line);
 }
@@ -45,6 +53,21 @@ void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
   }
 }
 
+// Sets the run's questions if its errors may follow from a guess of `rest-api`. An error in a step
+// before the first guess needs none, and the differences that follow the guess are then dropped.
+void Judge::DoubtGuesses(const std::string& shown_id, RunResult& run) {
+  const std::vector<protocol::Guess> guesses = GuessesIn(run.history, *reference_.run);
+  if (guesses.empty() || !HasError(run.differences)) return;
+  const auto follows_guess = [&](const Difference& one) { return one.step >= guesses[0].step(); };
+  if (!follows_guess(run.differences[0])) {
+    std::erase_if(run.differences, follows_guess);
+    return AcceptKnownBugs(shown_id, run);
+  }
+  for (const protocol::Guess& guess : guesses) {
+    if (guess.step() <= run.differences[0].step) run.questions.insert(QuestionAbout(guess));
+  }
+}
+
 RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
   const Segment reference = WholeRun(RunWithoutFaults(session_), *reference_.run);
   const InjectedFaults faults =
@@ -61,6 +84,7 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
                    .unjudged = verdict.unjudged,
                    .forgiven = verdict.forgiven};
   AcceptKnownBugs(shown_id, run);
+  DoubtGuesses(shown_id, run);
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
   if (const auto refusal = session_.judging_runner().TakeRefusal(); refusal && !is_known_bug) {
@@ -79,6 +103,7 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
       absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
   if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run);
   run.lead = LeadOf(history, run.differences);
+  if (!run.questions.empty()) MakeUnconfirmed(run);
   return run;
 }
 

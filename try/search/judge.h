@@ -36,6 +36,7 @@ class Judge {
  private:
   void WithholdVerdict(const std::string& reason, RunResult& run);
   void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
+  void DoubtGuesses(const std::string& shown_id, RunResult& run);
   bool LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const;
 
   const Reference& reference_;

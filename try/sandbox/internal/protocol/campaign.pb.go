@@ -769,7 +769,12 @@ type RestApi struct {
 	// How calls depart from the defaults, such as `{POST /users: {status: 200}}`.
 	//
 	// Each value comes from the first entry that matches the call and has it.
-	Calls         []*RestCall `protobuf:"bytes,6,rep,name=calls" json:"calls,omitempty"`
+	Calls []*RestCall `protobuf:"bytes,6,rep,name=calls" json:"calls,omitempty"`
+	// Calls that the real API answers as the stub does, such as `[POST /users, DELETE /users/*]`.
+	//
+	// A finding is [unconfirmed](applications.md#when-the-stub-has-to-guess) if it follows a new
+	// error or a repeated POST of any other call.
+	Confirmed     []string `protobuf:"bytes,7,rep,name=confirmed" json:"confirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -842,6 +847,13 @@ func (x *RestApi) GetCollections() []string {
 func (x *RestApi) GetCalls() []*RestCall {
 	if x != nil {
 		return x.Calls
+	}
+	return nil
+}
+
+func (x *RestApi) GetConfirmed() []string {
+	if x != nil {
+		return x.Confirmed
 	}
 	return nil
 }
@@ -2121,7 +2133,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04user\x18\x02 \x01(\t:\bpostgresB\r\x82\xb5\x18\tB\a^[^\"]+$R\x04user\x12\x1a\n" +
 	"\bpassword\x18\x03 \x01(\tR\bpassword\x12\x1c\n" +
 	"\tdatabases\x18\x04 \x03(\tR\tdatabases\x12\x14\n" +
-	"\x05setup\x18\x05 \x01(\tR\x05setup\"\xe2\x01\n" +
+	"\x05setup\x18\x05 \x01(\tR\x05setup\"\x9b\x02\n" +
 	"\aRestApi\x12\"\n" +
 	"\x04port\x18\x01 \x01(\rB\x0e\x82\xb5\x18\n" +
 	"Z\x011b\x0565535R\x04port\x12\x12\n" +
@@ -2129,7 +2141,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\tgenerated\x18\x03 \x01(\tB\x06\x82\xb5\x18\x020\x01R\tgenerated\x12 \n" +
 	"\aanswers\x18\x04 \x01(\tB\x06\x82\xb5\x18\x020\x01R\aanswers\x12*\n" +
 	"\vcollections\x18\x05 \x03(\tB\b\x82\xb5\x18\x04B\x02^/R\vcollections\x12+\n" +
-	"\x05calls\x18\x06 \x03(\v2\x15.try_.config.RestCallR\x05calls\"\xfc\x01\n" +
+	"\x05calls\x18\x06 \x03(\v2\x15.try_.config.RestCallR\x05calls\x127\n" +
+	"\tconfirmed\x18\a \x03(\tB\x19\x82\xb5\x18\x15B\x13^([A-Z]+ )?/[^ ?]*$R\tconfirmed\"\xfc\x01\n" +
 	"\bRestCall\x12/\n" +
 	"\x04call\x18\x01 \x01(\tB\x1b\x82\xb5\x18\x17 \x01B\x13^([A-Z]+ )?/[^ ?]*$R\x04call\x12&\n" +
 	"\x06status\x18\x02 \x01(\rB\x0e\x82\xb5\x18\n" +

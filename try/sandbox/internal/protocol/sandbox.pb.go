@@ -196,7 +196,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Obstacle_Kind int32
@@ -254,7 +254,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -307,7 +307,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Streak_End int32
@@ -356,7 +356,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type Ended_Reason int32
@@ -414,7 +414,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type Failure_Source int32
@@ -473,7 +473,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type Facts_Field_Type int32
@@ -522,7 +522,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0, 0}
 }
 
 type Request struct {
@@ -3045,6 +3045,8 @@ type Observations struct {
 	FailedCalls []string `protobuf:"bytes,18,rep,name=failed_calls,json=failedCalls,proto3" json:"failed_calls,omitempty"`
 	// The calls for which Campaign.rest_api has no answer, each as "METHOD PATH: REASON". Sorted.
 	UnansweredCalls []string `protobuf:"bytes,19,rep,name=unanswered_calls,json=unansweredCalls,proto3" json:"unanswered_calls,omitempty"`
+	// Oldest first. Alike ones are listed once, and those of RestApi.confirmed are omitted.
+	Guesses []*Guess `protobuf:"bytes,21,rep,name=guesses,proto3" json:"guesses,omitempty"`
 	// Sentences on the parts of the application that are imitated or not compared.
 	ApplicationNotes []string `protobuf:"bytes,20,rep,name=application_notes,json=applicationNotes,proto3" json:"application_notes,omitempty"`
 	// Whether Campaign.app_stub has had a mutating call, but no file at any time in this run.
@@ -3182,6 +3184,13 @@ func (x *Observations) GetUnansweredCalls() []string {
 	return nil
 }
 
+func (x *Observations) GetGuesses() []*Guess {
+	if x != nil {
+		return x.Guesses
+	}
+	return nil
+}
+
 func (x *Observations) GetApplicationNotes() []string {
 	if x != nil {
 		return x.ApplicationNotes
@@ -3238,6 +3247,76 @@ func (x *Observations) GetImpact() *Impact {
 	return nil
 }
 
+// An answer of Campaign.rest_api to the controller that the real API may not give: an error, or the
+// success of a POST whose item exists already. An injected fault is none.
+type Guess struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`      // "METHOD PATH", with "*" for each identifier.
+	Code          int32                  `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`     // The HTTP status of an error; 0 for a repeated POST.
+	Step          int32                  `protobuf:"varint,3,opt,name=step,proto3" json:"step,omitempty"`     // Workload steps applied so far.
+	Writes        uint32                 `protobuf:"varint,4,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede the call.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Guess) Reset() {
+	*x = Guess{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Guess) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Guess) ProtoMessage() {}
+
+func (x *Guess) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Guess.ProtoReflect.Descriptor instead.
+func (*Guess) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Guess) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *Guess) GetCode() int32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *Guess) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *Guess) GetWrites() uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return 0
+}
+
 // A host name that did not resolve, or a port that refused a connection.
 type Unreachable struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -3256,7 +3335,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3268,7 +3347,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3281,7 +3360,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -3357,7 +3436,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3369,7 +3448,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3382,7 +3461,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -3432,7 +3511,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3523,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3536,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3486,7 +3565,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3577,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3590,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3558,7 +3637,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3649,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3662,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3668,7 +3747,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3680,7 +3759,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3693,7 +3772,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -3731,7 +3810,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +3822,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3756,7 +3835,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3812,7 +3891,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +3903,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +3916,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3959,7 +4038,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3971,7 +4050,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3984,7 +4063,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Condition) GetType() string {
@@ -4034,7 +4113,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4125,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4138,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4095,7 +4174,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4186,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4199,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4157,7 +4236,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4169,7 +4248,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4182,7 +4261,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4228,7 +4307,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4240,7 +4319,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4253,7 +4332,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4305,7 +4384,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4317,7 +4396,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4330,7 +4409,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -4367,7 +4446,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4379,7 +4458,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4392,7 +4471,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4441,7 +4520,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4453,7 +4532,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4466,7 +4545,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4543,7 +4622,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4555,7 +4634,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4568,7 +4647,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4638,7 +4717,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4650,7 +4729,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4663,7 +4742,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4849,7 +4928,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4861,7 +4940,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4874,7 +4953,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4933,7 +5012,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4945,7 +5024,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4958,7 +5037,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5095,7 +5174,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5186,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5199,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5194,7 +5273,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5206,7 +5285,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5219,7 +5298,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5277,7 +5356,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5289,7 +5368,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5302,7 +5381,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -5363,7 +5442,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5375,7 +5454,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5388,7 +5467,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -5504,7 +5583,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5516,7 +5595,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5529,7 +5608,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5573,7 +5652,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +5664,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +5677,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5669,7 +5748,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5681,7 +5760,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5694,7 +5773,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5828,7 +5907,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5840,7 +5919,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5853,7 +5932,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5882,7 +5961,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5894,7 +5973,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5907,7 +5986,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5942,7 +6021,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5954,7 +6033,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5967,7 +6046,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6248,7 +6327,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xe1\b\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x91\t\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -6264,7 +6343,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12<\n" +
 	"\vunreachable\x18\v \x03(\v2\x1a.try_.protocol.UnreachableR\vunreachable\x12!\n" +
 	"\ffailed_calls\x18\x12 \x03(\tR\vfailedCalls\x12)\n" +
-	"\x10unanswered_calls\x18\x13 \x03(\tR\x0funansweredCalls\x12+\n" +
+	"\x10unanswered_calls\x18\x13 \x03(\tR\x0funansweredCalls\x12.\n" +
+	"\aguesses\x18\x15 \x03(\v2\x14.try_.protocol.GuessR\aguesses\x12+\n" +
 	"\x11application_notes\x18\x14 \x03(\tR\x10applicationNotes\x120\n" +
 	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x121\n" +
 	"\bhot_loop\x18\x0e \x01(\v2\x16.try_.protocol.HotLoopR\ahotLoop\x12\x1f\n" +
@@ -6273,7 +6353,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
-	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xbb\x02\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"[\n" +
+	"\x05Guess\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\tR\x04call\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\x05R\x04step\x12\x16\n" +
+	"\x06writes\x18\x04 \x01(\rR\x06writes\"\xbb\x02\n" +
 	"\vUnreachable\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x16\n" +
 	"\x06object\x18\x02 \x01(\tR\x06object\x12\x12\n" +
@@ -6598,7 +6683,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -6633,50 +6718,51 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Question)(nil),               // 30: try_.protocol.Question
 	(*Answer)(nil),                 // 31: try_.protocol.Answer
 	(*Observations)(nil),           // 32: try_.protocol.Observations
-	(*Unreachable)(nil),            // 33: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 34: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 35: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 36: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 37: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 38: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 39: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 40: try_.protocol.ObjectView
-	(*Condition)(nil),              // 41: try_.protocol.Condition
-	(*Obstacle)(nil),               // 42: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 43: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 44: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 45: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 46: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 47: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 48: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 49: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 50: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 51: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 52: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 53: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 54: try_.protocol.Controlled
-	(*Failure)(nil),                // 55: try_.protocol.Failure
-	(*Snapshot)(nil),               // 56: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 57: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 58: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 59: try_.protocol.Facts
-	nil,                            // 60: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 61: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 62: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 63: try_.protocol.ControlRequest.Cluster
-	nil,                            // 64: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 65: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 66: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 67: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 68: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 69: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 70: try_.config.Campaign
-	(*Step)(nil),                   // 71: try_.config.Step
+	(*Guess)(nil),                  // 33: try_.protocol.Guess
+	(*Unreachable)(nil),            // 34: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 35: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 36: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 37: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 38: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 39: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 40: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 41: try_.protocol.ObjectView
+	(*Condition)(nil),              // 42: try_.protocol.Condition
+	(*Obstacle)(nil),               // 43: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 44: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 45: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 46: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 47: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 48: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 49: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 50: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 51: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 52: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 53: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 54: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 55: try_.protocol.Controlled
+	(*Failure)(nil),                // 56: try_.protocol.Failure
+	(*Snapshot)(nil),               // 57: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 58: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 59: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 60: try_.protocol.Facts
+	nil,                            // 61: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 62: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 63: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 64: try_.protocol.ControlRequest.Cluster
+	nil,                            // 65: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 66: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 67: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 68: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 69: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 70: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 71: try_.config.Campaign
+	(*Step)(nil),                   // 72: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	15, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	52, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	53, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	17, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	10, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	31, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -6684,19 +6770,19 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	25, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	28, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	30, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	50, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	55, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	54, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	51, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	56, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	55, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	18, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	70, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	60, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	71, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	61, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	61, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	62, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	20, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	71, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	72, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
 	20, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
@@ -6704,69 +6790,70 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	19, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
 	24, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 29: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	51, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	52, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
 	27, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
 	22, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
 	26, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	51, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	52, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	29, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
 	27, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
 	22, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	37, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	37, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	44, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	43, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	46, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	47, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	48, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	48, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	49, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	33, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	36, // 48: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	35, // 49: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	34, // 50: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	2,  // 51: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	37, // 52: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	25, // 53: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	40, // 54: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	51, // 55: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	48, // 56: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	39, // 57: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	51, // 58: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	27, // 59: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	38, // 60: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	41, // 61: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	42, // 62: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	3,  // 63: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	4,  // 64: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	43, // 65: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	45, // 66: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	5,  // 67: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	45, // 68: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	6,  // 69: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	32, // 70: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	62, // 71: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	53, // 72: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	53, // 73: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	63, // 74: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	53, // 75: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	53, // 76: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	64, // 77: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	65, // 78: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	7,  // 79: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	66, // 80: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	67, // 81: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	58, // 82: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	68, // 83: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	57, // 84: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	15, // 85: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	69, // 86: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	8,  // 87: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	88, // [88:88] is the sub-list for method output_type
-	88, // [88:88] is the sub-list for method input_type
-	88, // [88:88] is the sub-list for extension type_name
-	88, // [88:88] is the sub-list for extension extendee
-	0,  // [0:88] is the sub-list for field type_name
+	38, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	38, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	45, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	44, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	47, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	48, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	49, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	49, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	50, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	34, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	33, // 48: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	37, // 49: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	36, // 50: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	35, // 51: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	2,  // 52: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	38, // 53: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	25, // 54: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	41, // 55: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	52, // 56: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	49, // 57: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	40, // 58: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	52, // 59: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	27, // 60: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	39, // 61: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	42, // 62: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	43, // 63: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	3,  // 64: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	4,  // 65: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	44, // 66: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	46, // 67: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	5,  // 68: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	46, // 69: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	6,  // 70: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	32, // 71: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	63, // 72: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	54, // 73: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	54, // 74: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	64, // 75: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	54, // 76: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	54, // 77: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	65, // 78: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	66, // 79: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	7,  // 80: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	67, // 81: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	68, // 82: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	59, // 83: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	69, // 84: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	58, // 85: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	15, // 86: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	70, // 87: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	8,  // 88: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	89, // [89:89] is the sub-list for method output_type
+	89, // [89:89] is the sub-list for method input_type
+	89, // [89:89] is the sub-list for extension type_name
+	89, // [89:89] is the sub-list for extension extendee
+	0,  // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6800,7 +6887,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[43].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[44].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6815,7 +6902,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

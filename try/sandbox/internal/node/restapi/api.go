@@ -43,6 +43,9 @@ type Response struct {
 	IsFixed        bool   // it is one of RestApi.answers
 	MayHaveChanged bool   // the result of Save
 	Problem        string // why the settings are not enough for this call; empty if they are
+	// IsGuess marks an answer in which APIs differ, unless RestApi.confirmed has the call. That is an error, or the
+	// success of a POST whose item exists already.
+	IsGuess bool
 	// EmptyList is the path of a list without items, if the answer rests on that. The real API may have no list there.
 	EmptyList string
 }
@@ -50,8 +53,9 @@ type Response struct {
 // API is not safe for concurrent use.
 type API struct {
 	store
-	answers []answer // the longest pattern first
-	forms   []form
+	answers   []answer // the longest pattern first
+	forms     []form
+	confirmed []pattern
 }
 
 type answer struct {
@@ -71,6 +75,9 @@ func New(settings *protocol.RestApi, random func() uint64, now func() time.Time)
 	a.generated, _ = decode([]byte(settings.GetGenerated())).(object)
 	for _, text := range settings.GetCollections() {
 		a.collections = append(a.collections, patternOf(text))
+	}
+	for _, text := range settings.GetConfirmed() {
+		a.confirmed = append(a.confirmed, patternOf(text))
 	}
 	for _, call := range settings.GetCalls() {
 		a.forms = append(a.forms, form{patternOf(call.GetCall()), call})
@@ -131,6 +138,7 @@ func (a *API) Serve(q Request) Response {
 	if fields, isObject := c.body.(object); isObject && settings.Request != nil && fields[settings.GetRequest()] != nil {
 		c.body = fields[settings.GetRequest()]
 	}
+	isConfirmed := slices.ContainsFunc(a.confirmed, func(p pattern) bool { return p.matches(q.Method, c.path) })
 	r := failure(http.StatusNotImplemented, "it lacks a value that `as` names")
 	if c.translate(settings.GetAs(), wildcards) {
 		r = a.serve(c)
@@ -142,6 +150,7 @@ func (a *API) Serve(q Request) Response {
 	response := responseWith(r.code, r.value)
 	response.Location, response.Problem = r.location, r.problem
 	response.EmptyList = r.emptyList
+	response.IsGuess = (!hasSucceeded || r.isRepeated) && !isConfirmed
 	response.MayHaveChanged = hasSucceeded && c.method != http.MethodGet
 	return response
 }

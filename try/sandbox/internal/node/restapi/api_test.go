@@ -146,3 +146,29 @@ func TestAPathLeadsToAnObjectWithinAnItem(t *testing.T) {
 		PUT /jobs/a/other {"x":1} -> 201 {"x":1}
 		GET /jobs/a -> 200 {"config":{"y":2,"z":3},"id":"a"}`)
 }
+
+func TestAnErrorAndARepeatedPostAreGuessesUnlessConfirmed(t *testing.T) {
+	for _, confirmed := range [][]string{nil, {"POST /users", "DELETE /users/*"}} {
+		var count uint64
+		api, err := New(&protocol.RestApi{Confirmed: confirmed}, func() uint64 { count++; return count }, time.Now)
+		fake.Check(t, err)
+		for _, test := range []struct {
+			method, path, body string
+			isGuess            bool
+		}{
+			{"POST", "/users", `{"id":"","name":"ann"}`, false},
+			{"POST", "/users", `{"name":"bob"}`, false},
+			{"POST", "/teams", `{"name":"ann"}`, false},
+			{"POST", "/users", `{"id":"","name":"ann"}`, confirmed == nil},
+			{"POST", "/users", `[{"name":"cy"},{"name":"bob"}]`, confirmed == nil},
+			{"DELETE", "/users/absent", "", confirmed == nil},
+			{"GET", "/users/absent", "", true},
+		} {
+			got := api.Serve(Request{Method: test.method, URL: &url.URL{Path: test.path}, Body: []byte(test.body)}).IsGuess
+			if got != test.isGuess {
+				t.Errorf("%v, with %q confirmed: is a guess: got %v, want %v", test, confirmed, got, test.isGuess)
+			}
+			fake.Check(t, api.Load(api.Save()))
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,11 +26,12 @@ type call struct {
 }
 
 type result struct {
-	code     int
-	value    any
-	isList   bool
-	count    int // of a list's items on all pages
-	location string
+	code       int
+	value      any
+	isList     bool
+	count      int // of a list's items on all pages
+	location   string
+	isRepeated bool // a POST has stored an item whose values another has
 
 	problem, emptyList string // as in Response
 }
@@ -327,6 +329,7 @@ func (s *store) post(c call) result {
 		return s.create(c.path, c.body)
 	}
 	var created []string
+	isRepeated := slices.ContainsFunc(items, func(item any) bool { return s.hasValuesOf(c.path, item) })
 	for _, item := range items {
 		r := s.create(c.path, item)
 		if r.code != http.StatusCreated {
@@ -337,7 +340,22 @@ func (s *store) post(c call) result {
 		}
 		created = append(created, r.location)
 	}
-	return result{code: http.StatusCreated, value: items, isList: true, count: len(items)}
+	return result{code: http.StatusCreated, value: items, isList: true, count: len(items), isRepeated: isRepeated}
+}
+
+// hasValuesOf reports whether an item of a collection has each value that a POST sends.
+func (s *store) hasValuesOf(collection string, posted any) bool {
+	fields, _ := posted.(object)
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.items[collection])), func(item any) bool {
+		stored, _ := item.(object)
+		for name, value := range fields {
+			isAssigned := slices.Contains(s.keyFields(), name) || s.generated[name] != nil
+			if !(isAssigned && isUnset(fields, name)) && !reflect.DeepEqual(stored[name], value) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 func (s *store) create(collection string, item any) result {
@@ -345,6 +363,7 @@ func (s *store) create(collection string, item any) result {
 	if !isObject {
 		return failure(http.StatusNotImplemented, "the body is no JSON object or form; describe it in `calls` or `answers`")
 	}
+	isRepeated := s.hasValuesOf(collection, fields)
 	s.generate(fields)
 	key := s.keyFields()[0]
 	id := fieldAt(fields, key)
@@ -362,7 +381,7 @@ func (s *store) create(collection string, item any) result {
 	}
 	r := s.write(at, fields, http.StatusCreated)
 	if r.code == http.StatusCreated {
-		r.location = at
+		r.location, r.isRepeated = at, isRepeated
 	}
 	return r
 }

@@ -16,6 +16,7 @@ type calls struct {
 	failed     map[string]bool // sentences
 	unanswered map[call]string // with the reason
 	emptyLists map[call]string // see restapi.Response.EmptyList
+	guesses    []*protocol.Guess
 
 	hasFixedWrite bool // a mutating call has had one of RestApi.answers
 }
@@ -30,6 +31,18 @@ func (c calls) noteStatus(x *lockstep.Exchange, code int) {
 	isPresent := code == http.StatusConflict && x.Method == http.MethodPost
 	if code >= http.StatusBadRequest && !isAbsent && !isPresent {
 		c.failed[fmt.Sprintf("%v got the status %d", call{x.Method, x.URL.Path}, code)] = true
+	}
+}
+
+// noteGuess adds an answer to Observations.guesses.
+func (r *Run) noteGuess(x *lockstep.Exchange, code int) {
+	guess := &protocol.Guess{Call: validUTF8(call{x.Method, x.URL.Path}.String()), Step: r.config.State.StepsDone, Writes: r.config.Journal.Count()}
+	if code >= http.StatusBadRequest {
+		guess.Code = int32(code)
+	}
+	isAlike := func(other *protocol.Guess) bool { return other.Call == guess.Call && other.Code == guess.Code }
+	if !slices.ContainsFunc(r.calls.guesses, isAlike) {
+		r.calls.guesses = append(r.calls.guesses, guess)
 	}
 }
 
@@ -56,6 +69,7 @@ func (r *Run) Describe(all *protocol.Observations, isReference bool) {
 		unanswered[fmt.Sprint(one, ": ", reason)] = true
 	}
 	all.UnansweredCalls = sortedTexts(unanswered)
+	all.Guesses = r.calls.guesses
 
 	note := func(applies bool, text string) {
 		if applies {

@@ -93,6 +93,9 @@ func (a *restStub) respond(x *lockstep.Exchange) *lockstep.Response {
 	}
 	if r := s.runOf(x.Conn); r != nil {
 		r.calls.noteStatus(x, answer.Code)
+		if answer.IsGuess {
+			r.noteGuess(x, answer.Code)
+		}
 		if answer.IsFixed && proxy.IsMutating(x) {
 			r.calls.hasFixedWrite = true
 		}

@@ -32,6 +32,7 @@ type fixture struct {
 
 func (f *fixture) Note(string, ...[]byte)         {}
 func (f *fixture) AddChange(c convergence.Change) { f.changes = append(f.changes, c) }
+func (f *fixture) Count() uint32                  { return 0 }
 func (f *fixture) HasChanges() bool               { return len(f.changes) > 0 }
 
 func (f *fixture) Matches(map[string]*unstructured.Unstructured) bool { return !f.hasNewObject }

@@ -1,0 +1,34 @@
+#include "try/search/guesses.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace try_ {
+
+std::vector<protocol::Guess> GuessesIn(const History& history, const RunRecord& reference) {
+  std::vector<protocol::Guess> guesses;
+  for (const Segment& segment : history) {
+    for (const protocol::Guess& guess : segment.record->observations.guesses()) {
+      const bool follows_crash = segment.crashed && guess.writes() >= segment.writes;
+      const bool is_usual_error =
+          guess.code() != 0 &&
+          absl::c_any_of(reference.observations.guesses(), [&](const protocol::Guess& usual) {
+            return usual.call() == guess.call() && usual.code() == guess.code();
+          });
+      if (!follows_crash && !is_usual_error) guesses.push_back(guess);
+    }
+  }
+  return guesses;
+}
+
+std::string QuestionAbout(const protocol::Guess& guess) {
+  const bool is_error = guess.code() != 0;
+  return absl::StrCat(
+      is_error ? absl::StrCat("`rest-api` answered ", guess.call(), " with ", guess.code(), ".")
+               : absl::StrCat("`rest-api` stored an identical ", guess.call(), " twice."),
+      " What does the real API do? If it does the same, add `confirmed: [", guess.call(),
+      "]` to `rest-api`. Otherwise ", is_error ? "" : "add its unique field to `keys`, or ",
+      "use a stub script.");
+}
+
+}  // namespace try_
