@@ -133,7 +133,11 @@ CASES = (
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
             ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},),
-         short=("crash",)),
+         short=("crash",), output="not compared: periodic Job", is_inconclusive=True),
+    *(Case(name, campaign("skips-snapshot", only("lost-request"), {"env": [f"SETTINGS={value}"]}),
+           flags=("--max-runs=9",), is_inconclusive=not value,
+           output=rf"(?s)covered: {sites} of {sites} call.*not compared: periodic Secret")
+      for name, value, sites in (("skips-snapshot", "", 1), ("skips-beside-settings", "yes", 2))),
     # The tick lies within the reference run, but after the end of a run with an early step.
     *bug("cron-suspended", "CronJob shop/backup.*suspend", "crashes", CHANGE,
          {"env": ["SCHEDULE=25 * * * *"], "faults": ["crash", "early-step"]}),

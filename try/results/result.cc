@@ -359,6 +359,34 @@ void AddSuccess(const SearchView& search, reports::Result& result) {
                                   absl::StrJoin(result.inconclusive(), "\n")));
 }
 
+// Names the kinds of which the controller creates objects that are not compared. If it creates
+// nothing else, a pass would say nothing about its work.
+void AddUncomparedKinds(const SearchView& search, reports::Result& result) {
+  const Segment run = WholeRun(RunWithoutFaults(search.session), *search.reference.run);
+  Texts kinds;
+  bool has_other_result = false;
+  for (size_t at = 0; at < run.writes; ++at) {
+    const WriteRecord& write = run.record->writes[at];
+    const bool is_own = write.by() == WriteRecord::CONTROLLER;
+    if (is_own && IsCreation(write) && !write.election()) {
+      const bool is_compared = !ChangesUncomparedObject(run, at, search.session.snapshots());
+      if (!is_compared) kinds.insert(write.kind());
+      has_other_result |= is_compared;
+    }
+    const bool is_outside_cluster =
+        write.by() == WriteRecord::EXTERNAL || write.group() == kCallGroup;
+    has_other_result |= is_outside_cluster && IsSignificant(write);
+  }
+  result.mutable_campaign()->mutable_uncompared_kinds()->Assign(kinds.begin(), kinds.end());
+  if (kinds.empty() || has_other_result) return;
+  result.add_inconclusive("the controller creates only periodic objects, which are not compared");
+  reports::Check* check = result.add_checks();
+  check->set_group(reports::kControllerGroup);
+  check->set_name("the controller's work is compared");
+  check->set_status(reports::Check::failed);
+  check->set_message("inconclusive: " + *result.inconclusive().rbegin());
+}
+
 // Names a write that no tested run reaches, and a horizon that would include it.
 void AddLateWrite(const LateWrite& write, reports::Result& result) {
   const absl::Duration delay = absl::Milliseconds(write.delay_ms);
@@ -389,7 +417,7 @@ void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
   for (size_t at = 0; at < search.exploration.selection.rated.size(); ++at) {
     const RatedRun& run = search.exploration.selection.rated[at];
     const uint32_t runs = tested.count(at);
-    if (!run.call_site.empty()) call_sites[run.call_site] += runs;
+    if (!run.call_site.empty() && !run.hits_uncompared_object) call_sites[run.call_site] += runs;
     if (run.step)
       steps[absl::StrCat("step ", *run.step, " of ", search.session.campaign().name())] += runs;
     kinds[kFaultActions.at(run.kind.rank)->name] += runs;
@@ -522,6 +550,7 @@ reports::Result ResultOf(const SearchView& search, const std::vector<std::string
   for (const std::string& reason : search.exploration.incomplete) result.add_incomplete(reason);
   AddHealth(search, result);
   AddSuccess(search, result);
+  AddUncomparedKinds(search, result);
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);

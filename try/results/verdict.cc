@@ -154,11 +154,17 @@ void AddRuleCounts(const Result& result, Remarks& remarks) {
   if (unused > 0) remarks.push_back(Plural(unused, "unused rule"));
 }
 
+void AddUncomparedKinds(const CampaignReport& campaign, Remarks& remarks) {
+  const Texts kinds(campaign.uncompared_kinds().begin(), campaign.uncompared_kinds().end());
+  if (!kinds.empty()) remarks.push_back("not compared: periodic " + absl::StrJoin(kinds, ", "));
+}
+
 // Returns the limits of a workload's verdict, and its warnings and rules.
 Remarks RemarksOn(const Result& result) {
   const CampaignReport& campaign = result.campaign();
   Remarks remarks;
   if (campaign.planned_runs() > 0) remarks.push_back(SelectionText(result));
+  AddUncomparedKinds(campaign, remarks);
   remarks.insert(remarks.end(), campaign.limits().begin(), campaign.limits().end());
   if (!result.causes().empty() && UnconfirmedIn(result) > 0)
     remarks.push_back(UnconfirmedText(result));
@@ -371,6 +377,7 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
   all.mutable_campaign()->set_planned_runs(planned);
   Remarks remarks;
   if (planned > 0) remarks.push_back(SelectionText(all));
+  AddUncomparedKinds(all.campaign(), remarks);
   AddRuleCounts(all, remarks);
   SetConclusion(ConclusionOf(workloads, all), remarks, all);
   return all;

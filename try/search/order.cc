@@ -157,6 +157,7 @@ void RateByWrite(const Segment& run, size_t index, SnapshotStore& snapshots, Rat
   rated.call_site = CallSiteTitleOf(write);
   rated.object = write.by() == WriteRecord::CLUSTER ? "" : KindOf(write);
   rated.risk = RiskOfWrite(run, index, snapshots);
+  rated.hits_uncompared_object = ChangesUncomparedObject(run, index, snapshots);
 }
 
 // `target` is the index of the reference run's write that the run's fault names, if it names one.

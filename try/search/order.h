@@ -29,6 +29,7 @@ struct RatedRun {
   std::string call_site = {};
   std::string object = {};  // The kind that is written, read or watched; may be empty.
   Risk risk = Risk::kLow;
+  bool hits_uncompared_object = false;  // See ChangesUncomparedObject.
 };
 using RatedPlan = std::vector<RatedRun>;
 

@@ -130,6 +130,20 @@ const std::string& StateBefore(const Segment& segment, size_t index) {
   return segment.request.snapshot;
 }
 
+bool ChangesUncomparedObject(const Segment& segment, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = segment.record->writes[index];
+  const bool changes_object =
+      IsOneOf(write.verb(), {"create", "update", "patch", "apply", "delete"});
+  if (!changes_object || !write.changed() || write.election() || write.name().empty()) return false;
+  const auto has_object = [&](const std::string& snapshot) {
+    return absl::c_any_of(snapshots.Get(snapshot).objects, [&](const auto& entry) {
+      return entry.second->name == write.name() &&
+             entry.second->kind == snapshots.KindOf(KindOf(write));
+    });
+  };
+  return !has_object(write.snapshot()) && !has_object(StateBefore(segment, index));
+}
+
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
   WriteTarget target;
   target.set_by(write.by());

@@ -41,6 +41,10 @@ bool WorksAsLeader(const RunRecord& record);
 // Returns the ID of the snapshot before the write with this index.
 const std::string& StateBefore(const Segment& segment, size_t index);
 
+// Returns whether the write with this index changes an object that snapshots omit, such as one that
+// is created periodically.
+bool ChangesUncomparedObject(const Segment& segment, size_t index, SnapshotStore& snapshots);
+
 // Returns the target of a write, without its occurrence.
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
 
