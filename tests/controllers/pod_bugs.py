@@ -184,3 +184,14 @@ def latched(app):
         patch(settings, data={"writes": "off"})
     pods = [keep_pod(name, owned_by(app), spec=pod_spec()) for name in NAMES]
     report(app, pods)
+
+
+@case("Pod")
+def named_with_prefix(app):
+    """Is correct. Its replacement Pod has the App's name, and a generateName without any effect."""
+    label = {"statefulset.kubernetes.io/pod-name": name_of(app)}
+    metadata = {"labels": {} if app["status"] else label, "generateName": name_of(app) + "-"}
+    ensure("ConfigMap", "settings", owned_by(app))
+    pod = keep_pod(name_of(app), {**owned_by(app), **metadata}, spec=pod_spec())
+    if is_ready(pod):
+        set_status(app, phase="Ready")

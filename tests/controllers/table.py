@@ -394,6 +394,7 @@ CASES = (
          only("evicted-pod")),
     Case("latched", campaign("latched", only("failed-pod")),
          output=r"(?s)^(?!.*WARNING).*not judged: \d+ other difference"),
+    Case("named-with-prefix", campaign("named-with-prefix", only("evicted-pod", "crash"))),
     *bug("retries-run-out", "status.phase", 'from "patch App', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),

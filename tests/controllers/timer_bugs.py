@@ -169,9 +169,9 @@ def skips_snapshot(app):
     """Goes on after a failure to store a periodic snapshot, which `try` cannot notice."""
     if os.environ["SETTINGS"]:
         ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready")
     tick = int(time.time()) // 60 * 60
     if memory.get("tick") != tick:
         memory["tick"] = tick
         ensure("Secret", f"snapshot-{tick}")
-    set_status(app, phase="Ready")
     return 60

@@ -71,6 +71,18 @@ std::string Job(const std::string& name, const std::string& owner = kUid) {
       R"(","ownerReferences":[{"name":"a","uid":")", owner, R"("}]}})");
 }
 
+TEST_F(SnapshotStoreTest, AGeneratedNameOfOneRunDoesNotRenameAnOwnerInAnother) {
+  const std::string other_run =
+      Put({R"({"kind":"Pod","metadata":{"generateName":"a-","name":"a-bcdfg","uid":"1"}})"});
+  const std::string run = Put({R"({"kind":"App","metadata":{"name":"a-bcdfg","uid":"2"}})",
+                               R"({"kind":"Job","metadata":{"name":"b","ownerReferences":
+                                   [{"name":"a-bcdfg","uid":"2"}]}})"});
+  SnapshotStore alone(directory_), after_other(directory_);
+  after_other.Get(other_run);
+  EXPECT_NE(after_other.Get(run).Find(ObjectNamed("App", "", "a-bcdfg")), nullptr);
+  EXPECT_EQ(after_other.KeyOf(run), alone.KeyOf(run));
+}
+
 TEST_F(SnapshotStoreTest, ATimestampIsNoSecretValue) {
   const std::string secret =
       absl::StrCat(R"({"kind": "Secret", "metadata": {"name": "a"}, "data": {"at": ")",

@@ -92,14 +92,13 @@ Subject Renamed(const Subject& object, const Renames& renames) {
                      Renamed(object.name, renames));
 }
 
-Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
-                 std::map<std::string, std::string>& known) {
+Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of, const SymbolsByObject& earlier) {
   std::map<Subject, StoredObjects> groups;
   std::map<std::string, std::string> symbols;
   for (const StoredObject* object : objects) {
     const protocol::Facts& facts = object->facts;
-    if (const auto owner = known.find(facts.owner_name()); owner != known.end())
-      symbols.insert(*owner);
+    const auto owner = earlier.find({facts.owner_uid(), facts.owner_name()});
+    if (owner != earlier.end()) symbols.emplace(facts.owner_name(), owner->second);
     if (facts.generated().empty()) continue;
     groups[ObjectNamed(facts.kind(), facts.namespace_(), facts.generated())].push_back(object);
     symbols[facts.name()] = facts.generated();
@@ -109,7 +108,7 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
     SortByStructure(alike, objects, families, fields_of);
     for (size_t i = 0; i < alike.size(); ++i) {
       const std::string& name = alike[i]->facts.name();
-      known[name] = Renamed(name, families);
+      generated_[{alike[i]->facts.uid(), name}] = Renamed(name, families);
       std::string& symbol = symbols[name] = alike[i]->facts.generated();
       if (i > 0) symbol.insert(symbol.rfind('*') + 1, std::to_string(i + 1));
     }

@@ -37,14 +37,20 @@ using Renames = std::vector<std::pair<std::string, std::string>>;  // Word and s
 std::string Renamed(std::string text, const Renames& renames);
 Subject Renamed(const Subject& object, const Renames& renames);
 
+// The symbols of generated names, without numbers, by the UID and the name of their objects.
+using SymbolsByObject = std::map<std::pair<std::string, std::string>, std::string>;
+
 class Renamer {
  public:
   using FieldsOf = absl::FunctionRef<const Fields&(const StoredObject&, const Renames&)>;
 
-  // `known` maps the generated names of earlier snapshots to their symbols without numbers, for
-  // objects that outlive their owner. This snapshot's names are added to it.
+  // `earlier` names the owners that their dependents have outlived. An owner reference has a UID,
+  // so an object of another history with the same name has no effect.
   Renamer(const std::vector<const StoredObject*>& objects, FieldsOf fields_of,
-          std::map<std::string, std::string>& known);
+          const SymbolsByObject& earlier);
+
+  // Those of this snapshot's own objects.
+  const SymbolsByObject& generated() const { return generated_; }
 
   // Returns the canonical name of the snapshot's object with this UID, if there is one.
   std::optional<Subject> SubjectOf(const std::string& uid) const;
@@ -54,6 +60,7 @@ class Renamer {
 
  private:
   Renames renames_;
+  SymbolsByObject generated_;
   std::map<std::string, Subject> subjects_;  // By UID.
 };
 

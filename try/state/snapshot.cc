@@ -211,7 +211,11 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   const auto fields_of = [&](const StoredObject& one, const Renames& renames) -> const Fields& {
     return Convert(one, Renamed(StoredNameOf(one.facts), renames), renames, "").fields;
   };
-  const Renamer renamer(objects, fields_of, generated_names_);
+  const Renamer renamer(objects, fields_of, generated_objects_);
+  for (const auto& [object, symbol] : renamer.generated()) {
+    generated_objects_.emplace(object, symbol);
+    generated_names_.emplace(object.second, symbol);
+  }
   Snapshot snapshot;
   for (const StoredObject* one : objects) {
     const std::vector<const protocol::Facts*> chain = OwnerChain(*one, by_uid);
@@ -315,6 +319,7 @@ void SnapshotStore::DiscardLog(const RunRecord& run) const {
 void SnapshotStore::SetMask(Mask mask) {
   mask_ = std::move(mask);
   stored_.clear();
+  generated_objects_.clear();
   generated_names_.clear();
   snapshots_.clear();
   objects_.clear();

@@ -127,7 +127,10 @@ class SnapshotStore {
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
   std::set<Subject> commands_;  // Each snapshot has all earlier ones of its history.
   std::map<std::string, Snapshot> snapshots_;
-  std::map<std::string, std::string> generated_names_;  // See Renamer.
+  SymbolsByObject generated_objects_;  // Of all snapshots so far.
+  // The same by name, for the labels of writes and commands. Each of these names has a random
+  // suffix, a hash or a time, so no other history has it as a literal one.
+  std::map<std::string, std::string> generated_names_;
 };
 
 }  // namespace try_

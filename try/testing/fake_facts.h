@@ -64,6 +64,7 @@ inline void SaveFakeObject(const std::string& directory, const std::string& dige
     if (metadata.contains("generateName"))
       facts.set_generated(metadata.value("generateName", "") + "*");
     facts.set_owner_uid(metadata.value("/ownerReferences/0/uid"_json_pointer, ""));
+    facts.set_owner_name(metadata.value("/ownerReferences/0/name"_json_pointer, ""));
     facts.set_address(value.value("/status/podIP"_json_pointer, ""));
     facts.set_field_owners(metadata.value("managedFields", ""));
     facts.set_is_one_off(facts.kind() == "Job");

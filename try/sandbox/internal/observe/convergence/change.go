@@ -36,9 +36,9 @@ func ObjectOf(o *unstructured.Unstructured) Object {
 // Diff returns the changes between two versions of an object. Either may be nil.
 func Diff(before, after *unstructured.Unstructured) (changes []Change) {
 	if after == nil {
-		return []Change{{Object: ObjectOf(before), GenerateName: before.GetGenerateName()}}
+		return []Change{{Object: ObjectOf(before), GenerateName: facts.GeneratedPrefix(before)}}
 	}
-	change := Change{Object: ObjectOf(after), GenerateName: after.GetGenerateName()}
+	change := Change{Object: ObjectOf(after), GenerateName: facts.GeneratedPrefix(after)}
 	if before == nil || before.GetUID() != after.GetUID() {
 		change.Created = true
 		return []Change{change}

@@ -18,6 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apiserver/pkg/storage/names"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/protocol"
@@ -98,6 +99,18 @@ func OfExternal(dump []byte, period Period) *protocol.Facts {
 	return f.finish()
 }
 
+// GeneratedPrefix returns an object's generateName if its name is made from that, and otherwise "". The API server
+// ignores the field in a request that has a name, as that for a StatefulSet's Pod has. A stored object shows the
+// difference only by the form of its name. See k8s.io/apiserver/pkg/storage/names.
+func GeneratedPrefix(o *unstructured.Unstructured) string {
+	prefix := o.GetGenerateName()
+	suffix, hasPrefix := strings.CutPrefix(o.GetName(), prefix[:min(len(prefix), names.MaxGeneratedNameLength)])
+	if !hasPrefix || !generatedSuffix.MatchString(suffix) {
+		return ""
+	}
+	return prefix
+}
+
 func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	text := func(path ...string) string {
 		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
@@ -113,8 +126,7 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 		f.OwnerUid = string(owners[0].UID)
 		f.OwnerName = owners[0].Name
 	}
-	hasStableName := f.Kind == "Pod" && o.GetLabels()["statefulset.kubernetes.io/pod-name"] == f.Name
-	if prefix := o.GetGenerateName(); prefix != "" && !hasStableName {
+	if prefix := GeneratedPrefix(o); prefix != "" {
 		f.Generated = prefix + "*"
 	} else if timeless := period.ReplaceTimes(f.Name, "*"); timeless != f.Name {
 		f.Generated = timeless

@@ -149,6 +149,10 @@ metadata: {name: a-x7k2p, generateName: a-}`},
 apiVersion: v1
 kind: Pod
 metadata: {name: a-0, generateName: a-, labels: {statefulset.kubernetes.io/pod-name: a-0}}`},
+		{want: "", manifest: `
+apiVersion: v1
+kind: Pod
+metadata: {name: main, generateName: main-}`},
 		{want: "tick-*", manifest: `
 apiVersion: batch/v1
 kind: Job

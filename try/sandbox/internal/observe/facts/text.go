@@ -12,8 +12,9 @@ import (
 
 var (
 	// A word with a digit, or a suffix from the alphabet of k8s.io/apimachinery/pkg/util/rand.
-	variableWord = regexp.MustCompile(`[[:alnum:]]*\d[[:alnum:]]*|\b[bcdfghj-np-tvwxz]{5,}\b`)
-	wildcards    = regexp.MustCompile(`\*([-.:_]?\*)+`)
+	variableWord    = regexp.MustCompile(`[[:alnum:]]*\d[[:alnum:]]*|\b[bcdfghj-np-tvwxz]{5,}\b`)
+	generatedSuffix = regexp.MustCompile(`^[bcdfghj-np-tvwxz24-9]{5}$`)
+	wildcards       = regexp.MustCompile(`\*([-.:_]?\*)+`)
 	// A UUID and any other word are matched too, so that no time is found within them.
 	timeOrWord = regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}` +
 		`|(20\d\d-?[01]\d-?[0-3]\d[-Tt_ ]?[0-2]\d(?:[-:.]?\d+)*(?:[Zz]|\+\d\d:?\d\d)?` +

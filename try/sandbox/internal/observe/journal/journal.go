@@ -152,7 +152,7 @@ func (j *Journal) observeObject(w *protocol.WriteRecord, before, after *unstruct
 	hasTargetKind := key.GroupKind == w.Group+"/"+w.Kind
 	isNamedByServer := w.Name == "" && w.Verb == "create"
 	if hasTargetKind && (w.Name == o.GetName() || isNamedByServer) {
-		w.Name, w.GenerateName = o.GetName(), o.GetGenerateName()
+		w.Name, w.GenerateName = o.GetName(), facts.GeneratedPrefix(o)
 	}
 	w.Changed = true
 	j.versions = append(j.versions, invariant.Change{Before: before, After: after})
