@@ -199,7 +199,7 @@ class TestRestApi:
         settings = {"rest-api": api, "hosts": [host],
                     "env": [f"API={host}:8000"], "faults": ["crash", "lost-response"]}
         output = stopgap(1, "try", "adds_user", settings)
-        assert "Extra external entry app/api./users." in output
+        assert 'Extra external entry "ann" of app/api./users\n' in output
         assert f"POST Host {host} /users" in output
         assert "wrote to the application (1)" in output
         assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")

@@ -43,6 +43,7 @@ struct Difference {
   // Tells the causes of a loop apart: the repeated write, or the controller's own last output.
   std::string symptom = {};
   std::string requirement = {};  // The sentence that it violates, if no comparison has found it.
+  std::string entry_name = {};   // The OwnNameOf the external entry that `field` is in, for titles.
 };
 using Differences = std::vector<Difference>;
 

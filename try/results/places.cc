@@ -83,7 +83,7 @@ void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseRep
   std::optional<HarmfulWrite> harmful =
       HarmfulWriteOf(run.Leading(), run.history, reference, snapshots);
   for (const Difference& other : run.differences) {
-    if (!harmful && other.severity == run.Leading().severity)
+    if (!harmful && other.severity == run.Leading().severity && !IsIncidental(other))
       harmful = HarmfulWriteOf(other, run.history, reference, snapshots);
   }
   ListedWrites listed;

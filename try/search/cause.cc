@@ -48,7 +48,7 @@ std::string WrongValueText(const Difference& one) {
 }  // namespace
 
 std::string SubjectTitleOf(const Difference& one) {
-  return IsAboutEntry(one) ? TitleOfEntry(one.field) : TitleOf(one.object);
+  return IsAboutEntry(one) ? TitleOfEntry(one.field, one.entry_name) : TitleOf(one.object);
 }
 
 std::string LineOf(const Difference& difference) {
@@ -63,7 +63,8 @@ std::string TitleOf(const Difference& difference) {
   if (IsAboutEntry(difference) && (kind == CheckKind::kExtra || kind == CheckKind::kMissing))
     return (kind == CheckKind::kExtra ? "Extra " : "Missing ") + SubjectTitleOf(difference);
   if (kind == CheckKind::kStaleAddress && family == ExternalState())
-    return absl::StrCat(TitleOfEntry(difference.field), " ", Describe(Difference{.kind = kind}));
+    return absl::StrCat(TitleOfEntry(difference.field, difference.entry_name), " ",
+                        Describe(Difference{.kind = kind}));
   if (kind == CheckKind::kExtra) return "Extra " + TitleOf(family);
   if (kind == CheckKind::kMissing) return "Missing " + TitleOf(family);
   if (kind != CheckKind::kField && kind != CheckKind::kOrder) {
@@ -71,7 +72,14 @@ std::string TitleOf(const Difference& difference) {
                    .object = family,
                    .field = kind == CheckKind::kLate ? "" : difference.field,
                    .expected = kind == CheckKind::kCopy ? "its copy" : difference.expected,
-                   .aftermath = difference.aftermath});
+                   .aftermath = difference.aftermath,
+                   .entry_name = difference.entry_name});
+  }
+  const std::string entry = family == ExternalState() ? AnonymousEntryOf(difference.field) : "";
+  if (!entry.empty() && difference.field.starts_with(entry + ".")) {
+    Difference within = difference;
+    within.field.erase(0, entry.size() + 1);
+    return absl::StrCat(TitleOfEntry(entry, difference.entry_name), ": ", WrongValueText(within));
   }
   return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
 }

@@ -67,6 +67,25 @@ TEST(CauseTest, ATitleNamesTheFieldInsideAList) {
             "App a: spec.clients is in the wrong order");
 }
 
+TEST(CauseTest, ATitleNamesAListOfConditionsWithARepeatedType) {
+  EXPECT_EQ(TitleOf(Difference{.object = ObjectNamed("App", "", "a"),
+                               .field = "status.conditions[#2]",
+                               .expected = "{...}"}),
+            "App a: status.conditions lacks an item");
+}
+
+TEST(CauseTest, AnEntryWithARandomKeyIsNamedByItsCollectionAndItsOwnName) {
+  Difference one = {.kind = CheckKind::kExtra,
+                    .object = ExternalState(),
+                    .field = R"(app/monitors\.json.<random>[#0])"};
+  EXPECT_EQ(TitleOf(one), "Extra external entry of app/monitors.json");
+  one.entry_name = "shop";
+  EXPECT_EQ(TitleOf(one), R"(Extra external entry "shop" of app/monitors.json)");
+  one.kind = CheckKind::kField;
+  one.field += ".interval";
+  EXPECT_EQ(TitleOf(one), R"(external entry "shop" of app/monitors.json: interval is not set)");
+}
+
 TEST(CauseTest, AWarningHidesNoBug) {
   const std::vector<Cause> causes =
       GroupByCause({After(1, {"a"}, {.severity = Severity::kWarning}), After(2, {"a"})});

@@ -81,6 +81,7 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   const auto is_one_of = [&](std::initializer_list<CheckKind> kinds) {
     return absl::c_linear_search(kinds, one.kind);
   };
+  if (IsIncidental(one)) return Harm::kIncidental;
   if (one.kind == kVerify) return Harm::kFailedVerification;
   if (is_one_of({kInvariant, kRepeated, kDeleted, kOutage, kDisruptionBudget, kDisruption}))
     return Harm::kIrreversible;
@@ -112,6 +113,16 @@ bool RemovesSurplus(const Difference& one, const Differences& all) {
 
 }  // namespace
 
+bool IsIncidental(const Difference& one) {
+  if (OracleOf(one) == OracleKind::kInvariant) return false;
+  const auto is_time_or_unset = [](const std::string& value) {
+    return IsOneOf(value, {"", kTime, absl::StrCat("\"", kTime, "\"")});
+  };
+  const bool is_time =
+      one.kind == kField && is_time_or_unset(one.expected) && is_time_or_unset(one.found);
+  return is_time || one.object.kind == "ControllerRevision";
+}
+
 bool LosesSuccess(const History& history, const Differences& differences) {
   const HarmContext context = HarmContextOf(history);
   return absl::c_any_of(differences, [&](const Difference& one) {
@@ -132,9 +143,13 @@ std::string HarmKeyOf(const Difference& one) {
 }
 
 Lead LeadOf(const History& history, const Differences& differences) {
-  if (!HasError(differences)) return {};
+  if (!HasError(differences)) {
+    const auto first = absl::c_find_if_not(differences, IsIncidental);
+    return {.index =
+                first == differences.end() ? 0 : static_cast<size_t>(first - differences.begin())};
+  }
   const HarmContext context = HarmContextOf(history);
-  Lead lead;
+  Lead lead = {.harm = Harm::kIncidental};
   for (size_t at = 0; at < differences.size(); ++at) {
     if (differences[at].severity != Severity::kError) break;
     if (RemovesSurplus(differences[at], differences)) continue;

@@ -24,12 +24,13 @@ enum class Harm : uint8_t {
   kUnmetEvidence,  // Success is lost in a recovery, or in a value that an unmet `expect` names.
   kExternalState,
   kOther,
-  // The rest are in a status.
+  // The next five are in a status.
   kUnmetCondition,  // In a condition that states success, or that an unmet `expect` names.
   kUnmetStatus,     // In anything else that an unmet `expect` names.
   kUnmetEarlier,    // In what `expect` names, before a later step such as a recreation heals it.
   kOwnStatus,       // Of a custom resource.
   kOtherStatus,
+  kIncidental,  // See IsIncidental.
 };
 
 struct Lead {
@@ -37,8 +38,13 @@ struct Lead {
   Harm harm = Harm::kOtherStatus;
 };
 
+// Returns whether a difference is in a ControllerRevision or a timestamp. Those only record what
+// has happened to something else.
+bool IsIncidental(const Difference& difference);
+
 // Returns the gravest error, or the first of equal ones. Warnings do no harm, so without an error
-// it is the first difference. `differences` are those of `history`, in the order of Verdict.
+// it is the first difference that is not incidental. `differences` are those of `history`, in the
+// order of Verdict.
 Lead LeadOf(const History& history, const Differences& differences);
 
 // Returns a text that is equal for differences with the same check, kind and field.

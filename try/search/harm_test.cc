@@ -46,6 +46,18 @@ TEST_F(TitleTest, ALeakComesBeforeAReplacedValue) {
             "Extra Job a");
 }
 
+TEST_F(TitleTest, ARevisionOrATimestampLeadsOnlyIfNothingElseDiffers) {
+  Difference time = {
+      .object = ObjectNamed("App", "", "a"), .field = "spec.since", .expected = R"("<time>")"};
+  Difference revision = About(CheckKind::kDeleted, "ControllerRevision");
+  Difference status = Wrong("Job", "status.ready");
+  for (const Severity severity : {Severity::kError, Severity::kWarning}) {
+    time.severity = revision.severity = status.severity = severity;
+    EXPECT_EQ(Title({revision, time, status}), "Job a: status.ready is 2 instead of 1");
+    EXPECT_EQ(Title({time}), "App a: spec.since is not set");
+  }
+}
+
 TEST_F(TitleTest, ASurplusResourceComesBeforeAMissingChild) {
   EXPECT_EQ(Title({About(CheckKind::kMissing, "Service"), About(CheckKind::kExtra, "App")}),
             "Extra App a");

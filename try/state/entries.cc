@@ -5,9 +5,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "try/state/text.h"
 
 namespace try_ {
@@ -23,6 +25,12 @@ std::multiset<std::string> WithoutItemNumbers(const Texts& entries) {
   std::multiset<std::string> paths;
   for (const std::string& entry : entries) paths.insert(GenericPath(entry));
   return paths;
+}
+
+// `key` is the last part of a path, with its dot or its brackets.
+bool HasAnonymousKey(absl::string_view key) {
+  absl::ConsumePrefix(&key, ".");
+  return key == kRandom || key == absl::StrCat("[", kRandom, "]") || absl::StartsWith(key, "[#");
 }
 
 }  // namespace
@@ -98,8 +106,37 @@ std::string FamilyOfEntry(const std::string& path) {
   return absl::StrReplaceAll(family, {{" (*)]", "]"}});
 }
 
-std::string TitleOfEntry(const std::string& path) {
-  return "external entry " + absl::StrReplaceAll(path, {{"\\.", "."}});
+std::string AnonymousEntryOf(const std::string& path) {
+  std::string entry = path;
+  for (; !entry.empty(); entry = ParentEntryOf(entry)) {
+    const std::string key = entry.substr(ParentEntryOf(entry).size());
+    if (HasAnonymousKey(key) && key != kOrderField) break;
+  }
+  return entry;
+}
+
+std::string OwnNameOf(const std::string& entry, const Snapshot& state) {
+  const Object* external = state.Find(ExternalState());
+  if (external == nullptr || entry.empty()) return "";
+  const Fields::value_type* best = nullptr;
+  for (const auto& field : external->fields) {
+    const std::string& path = field.first;
+    if (!absl::EndsWithIgnoreCase(path, "name") || ParentEntryOf(path) != entry) continue;
+    if (best == nullptr || path.size() < best->first.size()) best = &field;
+  }
+  return best == nullptr ? "" : best->second.text;
+}
+
+std::string TitleOfEntry(const std::string& path, const std::string& own_name) {
+  const auto unescaped = [](const std::string& text) {
+    return absl::StrReplaceAll(text, {{"\\.", "."}});
+  };
+  if (AnonymousEntryOf(path) != path) return "external entry " + unescaped(path);
+  std::string collection = path;
+  while (!collection.empty() && AnonymousEntryOf(collection) == collection)
+    collection = ParentEntryOf(collection);
+  return absl::StrCat("external entry", own_name.empty() ? "" : " \"" + own_name + "\"",
+                      collection.empty() ? "" : " of ", unescaped(collection));
 }
 
 }  // namespace try_

@@ -30,8 +30,17 @@ Texts RecordsAmong(const Texts& entries);
 // Returns a text that is equal for entries whose paths differ only in words with a digit.
 std::string FamilyOfEntry(const std::string& path);
 
-// Returns a title such as "external entry app/cloud.json.vms.a".
-std::string TitleOfEntry(const std::string& path);
+// Returns the innermost entry on `path` whose key says nothing, because it is random or a mere
+// position. Returns "" if there is none.
+std::string AnonymousEntryOf(const std::string& path);
+
+// Returns the name that such an entry gives itself, or "". It is the value of its field with the
+// shortest key that ends in "name".
+std::string OwnNameOf(const std::string& entry, const Snapshot& state);
+
+// Returns a title such as "external entry app/cloud.json.vms.a". For an anonymous entry it is
+// `external entry "a" of app/cloud.json.vms`, with the OwnNameOf it if that is not empty.
+std::string TitleOfEntry(const std::string& path, const std::string& own_name);
 
 }  // namespace try_
 

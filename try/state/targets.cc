@@ -201,7 +201,8 @@ std::string FieldTitle(const std::string& path) {
   const bool is_condition =
       absl::ConsumePrefix(&type, "status.conditions[") &&
       (absl::ConsumeSuffix(&type, "].status") || absl::ConsumeSuffix(&type, "]"));
-  return is_condition ? std::string(type) : path;
+  // The conditions are numbered if a type occurs twice.
+  return is_condition && !type.empty() && type[0] != '#' ? std::string(type) : path;
 }
 
 std::string Ordinal(uint32_t number) {
