@@ -205,9 +205,10 @@ class TestRestApi:
         assert "application: imitated" in stopgap(0, "try", "adds_user", settings, "fixed")
 
     def test_a_repeated_post_is_unconfirmed_without_the_setting(self, stopgap):
-        output = stopgap(3, "try", "adds_user", {"rest-api": REST_API, "hosts": ["api.example.com"]})
+        output = stopgap(3, "try", "adds_user",
+                         {"rest-api": REST_API, "hosts": ["api.example.com"]})
         assert "BUG" not in output
-        assert re.search(r"(?s)UNCONFIRMED 1.*identical POST /users twice. What does the real API do"
+        assert re.search(r"(?s)UNCONFIRMED 1.*identical POST /users twice. What does the real API"
                          r".*`confirmed:\s+\[POST\s+/users]`.*verdict: inconclusive", output)
 
     def test_a_new_error_is_a_guess_but_an_injected_one_is_not(self, stopgap):
@@ -219,7 +220,8 @@ class TestRestApi:
     def test_the_stub_script_answers_instead(self, stopgap):
         script = TREE / "try/sandbox/recipes/rest/stub.py"
         settings = {"app-stub": f"{table.PYTHON} {script} 8000", "hosts": ["api.example.com"]}
-        assert "Ready is not set" in stopgap(1, "try", "adds_user", settings | {"faults": ["lost-response"]})
+        settings["faults"] = ["lost-response"]
+        assert "Ready is not set" in stopgap(1, "try", "adds_user", settings)
         stopgap(0, "try", "adds_user", settings, "fixed")
 
     def test_a_write_with_a_fixed_answer_is_named_as_unchecked(self, stopgap):
@@ -280,6 +282,14 @@ class TestAdvice:
     def test_an_error_only_warns_if_it_stops(self, stopgap):
         assert re.search("warning: .*missing TLS", stopgap(0, "try", "gives_advice", {}))
         assert "keeps logging" in stopgap(3, "check", "gives_advice", {}, "forever")
+
+    @pytest.mark.parametrize("command", ["check", "try"])
+    def test_a_long_error_is_shortened_and_printed_once(self, stopgap, command):
+        line = '{"level":"error","msg":"%s","context":"' + "x" * 200 + '","error":"no quota"}'
+        script = (f"while sleep 20; do printf '{line}\\n' one two; done &"
+                  f" exec {PROGRAM} gives_advice")
+        output = stopgap(3, command, "", {"processes": [{"command": ["sh", "-c", script]}]})
+        assert (output.count("no quota"), "xxx" in output) == (1, False), output
 
     def test_an_error_counts_if_a_call_may_have_failed(self, stopgap):
         settings = {"rest-api": REST_API, "hosts": ["api.example.com"]}

@@ -268,9 +268,14 @@ void Tester::ReportReference(const config::Workload& workload, Trial& trial) {
   }
   if (!status.ok()) {
     const std::string message = output.ProblemOf(trial.reference);
+    // The report quotes the problem of an inconclusive run, which is the first line.
+    const std::string shown = search.reference.is_inconclusive()
+                                  ? "the reference run has a problem" +
+                                        message.substr(std::min(message.find('\n'), message.size()))
+                                  : project_.file().Locate(workload.entry, message);
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
-                 reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
+                 reports::Printable(shown).c_str());
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, output, untested.headline());
     trial.has_failed = !search.reference.is_inconclusive();

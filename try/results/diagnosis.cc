@@ -80,7 +80,13 @@ void PrintDiagnosis(const Reference& reference, const SnapshotStore& snapshots,
   output.Warn(CreationsText(*run));
   if (has_worked) return;
   output.WarnOfEach("Warning Event", WarningEventsOf(*run, snapshots));
-  output.WarnOfEach("logged error", LoggedErrorsOf(*run));
+  std::vector<std::string> errors = LoggedErrorsOf(*run);
+  std::erase_if(errors, [&](const std::string& error) {
+    return absl::c_any_of(reference.health.problems, [&](const Problem& problem) {
+      return problem.line == error || problem.text.ends_with(error);
+    });
+  });
+  output.WarnOfEach("logged error", errors);
 }
 
 }  // namespace try_

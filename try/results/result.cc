@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "base/check.h"
@@ -99,7 +100,8 @@ reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
   for (const size_t at : cause.results)
     AddQuestions(search.exploration.results[at].questions, report);
   AddPlaces(run, search, report);
-  report.set_logged_error(FirstNewError(run.history, *search.reference.run));
+  const std::string logged = FirstNewError(run.history, *search.reference.run);
+  if (!absl::StrContains(report.actual(), logged)) report.set_logged_error(logged);
   report.set_faults(report.injected_faults_size());
   return report;
 }

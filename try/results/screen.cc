@@ -6,6 +6,7 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -171,8 +172,11 @@ std::string WorkloadsText(const std::vector<Result>& workloads) {
       text += reports::MissingEvidenceText(workload);
       continue;
     }
-    for (const std::string& line : workload.inconclusive())
-      absl::StrAppend(&text, "  problem: ", line, "\n");
+    for (const std::string& line : workload.inconclusive()) {
+      const bool is_in_verdict =
+          workloads.size() == 1 && absl::StrContains(workload.headline(), line);
+      if (!is_in_verdict) absl::StrAppend(&text, "  problem: ", line, "\n");
+    }
   }
   return text;
 }

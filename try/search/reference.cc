@@ -166,12 +166,16 @@ void SetHealth(const RunRecord& without_faults, Session& session, Reference& ref
     if (problem.kind == Problem::Kind::kRefusal) return true;  // It may be a probe.
     if (problem.kind == Problem::Kind::kUnmet) return false;
     const bool is_unready = problem.kind == Problem::Kind::kUnready;
-    Difference one = {.kind = is_unready ? CheckKind::kUnready : CheckKind::kError,
-                      .object = problem.object,
-                      .found = problem.text};
+    Difference one = {
+        .kind = is_unready ? CheckKind::kUnready : CheckKind::kError,
+        .object = problem.object,
+        .found = problem.line.empty() ? problem.text : problem.text + "; " + problem.line};
     return !rules.Apply(one, {}, reference.rules) || one.severity == Severity::kWarning;
   };
   std::erase_if(health.problems, is_accepted);
+  Texts listed;  // Several lines may have one cause.
+  std::erase_if(health.problems,
+                [&](const Problem& one) { return !listed.insert(one.text).second; });
   std::erase_if(reference.success.unproven, [&](const Unproven& one) {
     return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
   });

@@ -99,10 +99,10 @@ bool HasStopped(const Streak& streak) {
   return !IsUnresolved(streak) || streak.quiet_ns() > kGrowthMax * longest_pause_ns;
 }
 
-// The cause usually comes last in a structured line, where OneLine would cut it off.
-std::string WithCauseFirst(const ErrorLine& line) {
-  if (line.cause().empty()) return line.text();
-  return absl::StrCat(line.cause(), "; the line is: ", line.text());
+// The rest of a structured line would crowd out its cause. The saved log has all of it.
+std::string ShortErrorOf(const ErrorLine& line) {
+  constexpr size_t kBytesMax = 300;
+  return OneLine(line.cause().empty() ? line.text() : line.cause(), kBytesMax);
 }
 
 Problems Panics(const Observations& observed) {
@@ -119,8 +119,9 @@ Problems LastingLoggedErrors(const Observations& observed) {
     const bool has_stopped = absl::c_all_of(error.streaks(), HasStopped);
     problems.push_back(ErrorProblem(
         absl::StrCat("the controller ", has_stopped ? "has repeatedly logged" : "keeps logging",
-                     " an error: ", WithCauseFirst(error.first()))));
+                     " an error: ", ShortErrorOf(error.first()))));
     problems.back().has_stopped = has_stopped;
+    problems.back().line = error.first().text();
   }
   return problems;
 }

@@ -153,16 +153,17 @@ TEST(HealthTest, AWorkingControllerMayProbeForAnApiWithEachResync) {
   EXPECT_TRUE(IsLastingLine("UNSERVED_API", {quick_retries, StreakOf(1, 0, works)}));
 }
 
-TEST(HealthTest, TheCauseOfALongLineComesFirst) {
+TEST(HealthTest, ALongLineIsShortenedToItsCauseOrCutOff) {
   std::string long_line = "x";
   for (int i = 0; i < 400; ++i) long_line += "\u00e4";
-  const std::string start = "the controller keeps logging an error: no db; the line is: ";
-  const std::string text = ProblemsOf("logged_errors {first {cause: 'no db' text: 'x" + long_line +
-                                      "'} streaks {count: 3}}")
-                               .at(0);
-  EXPECT_THAT(text, testing::StartsWith(start));
-  EXPECT_THAT(text, testing::EndsWith("\u00e4..."));
-  EXPECT_EQ(text.size(), 599 + 3u);
+  const auto problem_with = [&](const std::string& cause) {
+    return ProblemsOf("logged_errors {first {cause: '" + cause + "' text: '" + long_line +
+                      "'} streaks {count: 3}}")
+        .at(0);
+  };
+  const std::string start = "the controller keeps logging an error: ";
+  EXPECT_EQ(problem_with("no db"), start + "no db");
+  EXPECT_EQ(problem_with(""), start + long_line.substr(0, 299) + "...");
 }
 
 TEST(HealthTest, AnUnservedApiCountsIfItIsWatchedOrListedInALoop) {

@@ -16,7 +16,7 @@ void Append(const Problems& more, Problems& problems) {
 
 Problems Sorted(Problems problems) {
   const auto key = [](const Problem& problem) {
-    return std::tie(problem.text, problem.object, problem.request);
+    return std::tie(problem.text, problem.object, problem.request, problem.line);
   };
   absl::c_stable_sort(problems,
                       [&](const Problem& a, const Problem& b) { return key(a) < key(b); });
@@ -25,12 +25,11 @@ Problems Sorted(Problems problems) {
   return problems;
 }
 
-std::string OneLine(absl::string_view text) {
-  constexpr size_t kBytesMax = 600;
+std::string OneLine(absl::string_view text, size_t bytes_max) {
   std::string line = absl::StrReplaceAll(text, {{"\n", " "}, {"\t", " "}});
-  if (line.size() <= kBytesMax) return line;
+  if (line.size() <= bytes_max) return line;
   const auto continues_character = [](char byte) { return (byte & 0xC0) == 0x80; };
-  size_t end = kBytesMax;
+  size_t end = bytes_max;
   while (end > 0 && continues_character(line[end])) --end;
   return line.substr(0, end) + "...";
 }

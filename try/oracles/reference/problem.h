@@ -29,16 +29,17 @@ struct Problem {
   std::string cause = {};    // For kUnready, the chain of owners down to a stuck object, if any.
   bool lacks_input = false;  // For kUnready, whether it is about a Pod that cannot start.
   bool has_stopped = false;  // For kError, whether it is a logged error that no longer recurs.
+  std::string line = {};     // For a logged error, its whole line, which a rule may match too.
 };
 using Problems = std::vector<Problem>;
 
 void Append(const Problems& more, Problems& problems);
 
-// Sorts by text, object and request, and keeps one of the problems that are equal in these.
+// Sorts by text, object, request and line, and keeps one of the problems that are equal in these.
 Problems Sorted(Problems problems);
 
-// Returns UTF-8 `text` without newlines and tabs, and cut off by "..." after 600 bytes.
-std::string OneLine(absl::string_view text);
+// Returns UTF-8 `text` without newlines and tabs, and cut off by "..." after `bytes_max`.
+std::string OneLine(absl::string_view text, size_t bytes_max = 600);
 
 // Joins the parts of a path such as "shop/a/status", omitting empty ones.
 std::string JoinPath(std::initializer_list<absl::string_view> parts);
