@@ -113,6 +113,14 @@ def test_case(try_program, case, reports):
     check_case(try_program, narrowed(case), reports)
 
 
+def test_a_fault_without_a_write_is_drawn_where_it_acts(try_program, reports):
+    case = next(case for case in table.CASES if case.name == "exists-is-done")
+    _, result = run_case(try_program, case, reports)
+    steps = result["causes"][0]["comparison"]["failing"]
+    fault, = (at for at, step in enumerate(steps) if step.get("faults"))
+    assert "person" in [step["actor"] for step in steps[fault:fault + 2]], steps
+
+
 def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):
     settings = table.campaign("rolls-and-deletes", table.only("crash"),
                               {"steps": [{"apply": "objects/login.yaml"}]})

@@ -83,10 +83,20 @@ def test_the_failing_runs_value_has_the_colour_of_an_error(page):
     assert [colour == colours[2] for colour in colours[:2]] == [False, True]
 
 
+def test_equal_steps_are_folded_until_one_is_selected(page):
+    page.execute_script("""
+            const runs = findings[0].comparison, end = runs.rows.at(-1);
+            runs.rows.push(...Array(6).fill({reference: 0, failing: 0}), {...end, reference: -1});
+            choose("cause-1", runs.rows.length - 1);""")
+    before = len(texts(page, ".row"))
+    button = page.find_elements("css selector", ".fold button")[-1]
+    hidden = int(re.fullmatch(r"Show (\d+) equal steps", button.text)[1])
+    button.click()
+    assert (hidden >= 4, len(texts(page, ".row"))) == (True, before + hidden)
+
+
 def test_every_step_has_a_panel(page, campaign):
-    assert texts(page, "#step-0") == []
-    page.find_element("id", "unfold").click()
-    page.find_element("id", "step-0").click()
+    page.execute_script("choose('cause-1', 0)")
     for row in range(len(campaign.bug["comparison"]["rows"])):
         assert page.current_url.endswith(f"#cause-1/row-{row}")
         assert re.search(r"run, step \d+", texts(page, ".panes")[0])

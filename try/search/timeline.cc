@@ -160,13 +160,15 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
   const RunRecord& record = *segment.record;
   RunSteps run(index, steps);
   run.AddStart(segment.request.snapshot);
+  const protocol::Observations& observed = record.observations;
+  const size_t writes_before_fault =
+      observed.has_impact() ? observed.impact().writes() : observed.writes_before_fault();
   size_t start = steps.size() - 1;  // Of a fault that has no write.
   std::optional<size_t> faulted;    // The step of the first write with a fault.
   for (size_t at = 0, points = 0; at <= segment.writes; ++at) {
     for (; points < segment.converged && record.converged[points].writes() <= at; ++points)
       run.AddConvergence(record.converged[points]);
-    if (record.observations.has_impact() && record.observations.impact().writes() == at)
-      start = steps.size() - 1;
+    if (at == writes_before_fault) start = steps.size() - 1;
     if (at == segment.writes) continue;
     const WriteRecord& write = record.writes[at];
     if (write.periodic() && !IsPoll(write)) continue;

@@ -3059,8 +3059,10 @@ type Observations struct {
 	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
 	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"`
 	Impact          *Impact           `protobuf:"bytes,31,opt,name=impact,proto3" json:"impact,omitempty"` // Absent unless a fault of the cluster has begun.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The number of WriteRecords that precede the moment from which Ended.fault_fired holds.
+	WritesBeforeFault uint32 `protobuf:"varint,32,opt,name=writes_before_fault,json=writesBeforeFault,proto3" json:"writes_before_fault,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Observations) Reset() {
@@ -3245,6 +3247,13 @@ func (x *Observations) GetImpact() *Impact {
 		return x.Impact
 	}
 	return nil
+}
+
+func (x *Observations) GetWritesBeforeFault() uint32 {
+	if x != nil {
+		return x.WritesBeforeFault
+	}
+	return 0
 }
 
 // An answer of Campaign.rest_api to the controller that the real API may not give: an error, or the
@@ -6327,7 +6336,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x91\t\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xc1\t\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -6353,7 +6362,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
-	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"[\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\x12.\n" +
+	"\x13writes_before_fault\x18  \x01(\rR\x11writesBeforeFault\"[\n" +
 	"\x05Guess\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x12\n" +

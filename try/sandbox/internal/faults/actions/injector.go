@@ -18,6 +18,8 @@ type Injector struct {
 	actions    []action  // that of Trigger.during, if any, and then the fault's own
 	background *Injector // nil without Fault.background
 	begun      int       // the number of actions whose inject has been called
+
+	writesBefore uint32 // see CountWrite
 }
 
 // NewInjector accepts a nil or empty fault. It returns an error for an unknown action.
@@ -186,6 +188,16 @@ func (in *Injector) HasFired() bool {
 	}
 	return in.begun > 0 && in.begun == len(in.actions) && in.actions[in.begun-1].hasFired()
 }
+
+// CountWrite is called before each write is recorded.
+func (in *Injector) CountWrite() {
+	if !in.HasFired() {
+		in.writesBefore++
+	}
+}
+
+// WritesBefore returns the value of Observations.writes_before_fault.
+func (in *Injector) WritesBefore() uint32 { return in.writesBefore }
 
 // Obstacle returns the value of Ended.fault_obstacle.
 func (in *Injector) Obstacle() string {

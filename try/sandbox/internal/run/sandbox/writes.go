@@ -82,6 +82,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	if w.Faulted {
 		r.disturb()
 	}
+	r.faults.CountWrite()
 	isRelevant := r.journal.Commit(w, now)
 	if isRelevant {
 		r.stage.Changed()
