@@ -50,7 +50,7 @@ void PrintDetails(const SearchView& search, const Output& output, const History&
 absl::StatusOr<std::vector<std::string>> Confirm(const SearchView& search, const Output& output,
                                                  const std::string& file_name,
                                                  const std::string& entry) {
-  std::vector<std::string> added = ExpectationsToConfirm(search.reference, search.session, output);
+  std::vector<std::string> added = ExpectationsToConfirm(search.reference, search.session);
   std::erase_if(added, [&](const std::string& one) {
     return absl::c_linear_search(search.session.campaign().expect(), one);
   });
@@ -90,70 +90,81 @@ std::string ReadinessText(const std::vector<reports::Result>& results) {
   return absl::StrCat("ready in ", ready, " of ", results.size(), " workloads");
 }
 
+// What `check` has learnt about the workloads so far.
+struct Preview {
+  std::vector<PlanSummary> plans;
+  Texts assumptions;
+};
+
+// Plans and describes a trial whose reference run has ended, and pauses it if that is asked for.
+absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, Tester& tester,
+                                     Preview& preview) {
+  const Reference& reference = trial.reference;
+  Session& session = trial.session;
+  Exploration exploration = Unexplored(session);
+  const SearchView search = {session, reference, exploration};
+  const History history = {WholeRun(RunWithoutFaults(session), *reference.run)};
+  if (reference.status.ok()) {
+    const Plan plan(reference, session);
+    exploration.selection = SelectRuns(plan, OrderAlone(plan), reference, session);
+    preview.plans.push_back(exploration.selection.summary);
+    if (options.test.is_verbose)
+      base::Warn(session.campaign().name() + ": plan: " + preview.plans.back().Text());
+  }
+  preview.assumptions.merge(trial.output.AssumptionsOf(reference));
+  reports::Result result = tester.Collect(search);
+  if (options.test.is_verbose || options.pauses)
+    PrintDetails(search, trial.output, history, result);
+  SetReadiness(exploration.selection.planned.size(), result);
+  if (reference.status.ok())
+    result.mutable_campaign()->set_reference_file(tester.Save(search, result.headline()));
+  const uint32_t last = StepsOf(history, session.snapshots()).size() - 1;
+  if (options.pauses)
+    RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, session, trial.output));
+  return trial.untested.value_or(result);
+}
+
+absl::StatusOr<reports::Result> CheckWorkload(config::Workload workload, CheckOptions options,
+                                              Tester& tester, Preview& preview) {
+  ASSIGN_OR_RETURN(std::unique_ptr<Trial> trial, tester.Open(workload));
+  tester.RunReference(*trial);
+  const Reference& reference = trial->reference;
+  if (reference.run == nullptr || absl::IsCancelled(reference.status))
+    return trial->untested.value();
+  const bool has_worked = reference.status.ok() && reference.success.IsProven();
+  if (!has_worked) PrintDiagnosis(reference, trial->session.snapshots(), trial->output, has_worked);
+  if (options.confirms && reference.status.ok() && !has_worked) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> confirmed,
+                     Confirm({trial->session, reference, Exploration()}, trial->output,
+                             tester.project().file().name, workload.entry));
+    if (!confirmed.empty()) {  // The verdict is the one that `try` will reach with them.
+      trial.reset();
+      for (const std::string& one : confirmed) workload.campaign.add_expect(one);
+      options.confirms = false;
+      return CheckWorkload(workload, options, tester, preview);
+    }
+    base::Warn("found no state to confirm; write `expect` yourself");
+  }
+  return Show(*trial, options, tester, preview);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.test.schedule_dir));
   ASSIGN_OR_RETURN(config::File file, LoadFile(options.test));
   Tester tester(options.test);
-  tester.IncludeFailures();
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
   const std::vector<config::Workload>& workloads = tester.project().workloads();
   if (options.pauses && workloads.size() > 1)
     return base::UsageError("--pause needs one workload; select it with --workload");
-  std::vector<std::string> confirmed;  // For the current workload.
-  config::Workload current;
-  bool may_confirm = false;
-  std::vector<PlanSummary> plans;
-  Texts assumptions;
-  const auto show = [&](const Reference& reference, Session& session,
-                        const Output& output) -> absl::StatusOr<reports::Result> {
-    Exploration preview = Unexplored(session);
-    const SearchView search = {session, reference, preview};
-    const bool has_worked = reference.status.ok() && reference.success.IsProven();
-    if (!has_worked) PrintDiagnosis(reference, session.snapshots(), output, has_worked);
-    if (may_confirm && reference.status.ok() && !has_worked) {
-      ASSIGN_OR_RETURN(confirmed,
-                       Confirm(search, output, tester.project().file().name, current.entry));
-      if (!confirmed.empty()) return reports::Result();  // The workload is checked again.
-      base::Warn("found no state to confirm; write `expect` yourself");
-    }
-    const History history = {WholeRun({.snapshot = session.opened().snapshot()}, *reference.run)};
-    if (reference.status.ok()) {
-      const Plan plan(reference, session);
-      preview.selection = SelectRuns(plan, OrderAlone(plan), reference, session);
-      plans.push_back(preview.selection.summary);
-      if (options.test.is_verbose)
-        base::Warn(current.campaign.name() + ": plan: " + plans.back().Text());
-    }
-    assumptions.merge(output.AssumptionsOf(reference));
-    reports::Result result = tester.Collect(search, output, /*schedules=*/{});
-    if (options.test.is_verbose || options.pauses) PrintDetails(search, output, history, result);
-    reports::CampaignReport& campaign = *result.mutable_campaign();
-    SetReadiness(preview.selection.planned.size(), result);
-    if (reference.status.ok())
-      campaign.set_reference_file(tester.Save(search, output, result.headline()));
-    const uint32_t last = StepsOf(history, session.snapshots()).size() - 1;
-    if (options.pauses)
-      RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, session, output));
-    return result;
-  };
-  const auto check = [&](const config::Workload& workload, bool confirms) {
-    current = workload;
-    may_confirm = confirms;
-    for (const std::string& one : confirmed) current.campaign.add_expect(one);
-    return tester.Test(current, show);
-  };
+  Preview preview;
   std::vector<reports::Result> results;
   for (const config::Workload& workload : workloads) {
-    confirmed.clear();
-    ASSIGN_OR_RETURN(results.emplace_back(), check(workload, options.confirms));
-    if (confirmed.empty()) continue;
-    // The verdict is the one that `try` will reach with the new expectations.
-    ASSIGN_OR_RETURN(results.back(), check(workload, /*confirms=*/false));
+    ASSIGN_OR_RETURN(results.emplace_back(), CheckWorkload(workload, options, tester, preview));
   }
-  for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) base::Warn(line);
-  reports::Print(absl::StrCat(WorkloadsText(results), absl::StrJoin(assumptions, ""),
+  for (const std::string& line : CostOf(preview.plans, /*may_shorten=*/true)) base::Warn(line);
+  reports::Print(absl::StrCat(WorkloadsText(results), absl::StrJoin(preview.assumptions, ""),
                               OmissionsText(results), "verdict: ", ReadinessText(results), "\n"));
   return ExitCodeOf(results);
 }

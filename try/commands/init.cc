@@ -250,37 +250,36 @@ void Examine(Session& session, const Output& output, Attempt& attempt) {
   if (!attempt.Works())
     attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot), output);
   if (!attempt.unproven.empty() && CanAsk())
-    attempt.expectations = ExpectationsToConfirm(reference, session, output);
+    attempt.expectations = ExpectationsToConfirm(reference, session);
+}
+
+absl::StatusOr<std::unique_ptr<Trial>> OpenOnlyWorkload(const std::string& text, Tester& tester) {
+  ASSIGN_OR_RETURN(config::File file, config::ParseFile(text, kDefaultFile));
+  file.campaign.clear_build();
+  RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+  return tester.Open(tester.project().workloads()[0]);
 }
 
 // `text` is the project file. Its program must be built.
 Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOptions& init) {
   base::Warn("trying " + sample.file);
   Attempt attempt;
-  const auto probe = [&](Session& session,
-                         const Output& output) -> absl::StatusOr<reports::Result> {
-    Examine(session, output, attempt);
-    return reports::Result();
-  };
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
   Tester tester(options);
-  const auto test = [&]() -> absl::StatusOr<reports::Result> {
-    ASSIGN_OR_RETURN(config::File file, config::ParseFile(text, kDefaultFile));
-    file.campaign.clear_build();
-    RETURN_IF_ERROR(tester.Prepare(std::move(file)));
-    return tester.UseSandbox(tester.project().workloads()[0], probe);
-  };
-  if (const absl::StatusOr<reports::Result> result = test(); !result.ok()) {
-    attempt.problem = std::string(result.status().message());
+  const absl::StatusOr<std::unique_ptr<Trial>> trial = OpenOnlyWorkload(text, tester);
+  if (!trial.ok()) {
+    attempt.problem = std::string(trial.status().message());
     attempt.has_started = false;
     base::Warn(attempt.problem);
-  } else if (!result->headline().empty()) {  // The sandbox has not opened, and that is printed.
-    attempt.problem = result->headline();
+  } else if ((*trial)->untested) {  // The sandbox has not opened, and that is printed.
+    attempt.problem = (*trial)->untested->headline();
     attempt.has_opened = false;
     const auto is_named = [&](const std::string& file) {
       return absl::StrContains(attempt.problem, file);
     };
     attempt.has_started = is_named(sample.file) || absl::c_any_of(sample.needs, is_named);
+  } else {
+    Examine((*trial)->session, (*trial)->output, attempt);
   }
   return attempt;
 }

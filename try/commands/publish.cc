@@ -8,11 +8,43 @@
 #include "reports/render/details.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
+#include "try/results/output.h"
+#include "try/results/result.h"
 #include "try/results/schedule_file.h"
 #include "try/results/screen.h"
+#include "try/results/shard.h"
 #include "try/results/verdict.h"
+#include "try/search/recording.h"
+#include "try/search/redactor.h"
 
 namespace try_ {
+namespace {
+
+schedule::Arguments ArgumentsOf(const TryOptions& options) {
+  schedule::Arguments arguments;
+  arguments.set_config(options.config);
+  arguments.set_example(options.example);
+  *arguments.mutable_crds() = options.flags.crds();
+  *arguments.mutable_apply() = options.flags.apply();
+  *arguments.mutable_env() = options.flags.env();
+  arguments.mutable_command()->Assign(options.command.begin(), options.command.end());
+  return arguments;
+}
+
+}  // namespace
+
+std::string ScheduleTextOf(const SearchView& search, const Cause& cause,
+                           const TryOptions& options) {
+  const RunResult& run = search.exploration.results[cause.results[0]];
+  schedule::Schedule schedule = RecordedScheduleOf(
+      run.history, *search.reference.run, search.session.pool(), search.session.snapshots());
+  schedule.set_harm(HarmIdOf(run.Leading(), RedactorOf(search.session)));
+  config::Campaign& campaign = *schedule.mutable_campaign();
+  campaign = search.session.campaign();
+  *schedule.mutable_arguments() = ArgumentsOf(options);
+  RemoveKnownBugs(campaign);  // A replay shows them too.
+  return Output(search.session).TextOfSchedule(std::move(schedule));
+}
 
 Published Publish(std::vector<reports::Result> workloads, const PublishOptions& options) {
   const auto is_untested = [](const reports::Result& one) {

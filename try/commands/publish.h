@@ -10,6 +10,7 @@
 
 #include "reports/render/outputs.h"
 #include "reports/result.pb.h"
+#include "try/commands/options.h"
 #include "try/results/evidence.h"
 
 namespace try_ {
@@ -28,6 +29,9 @@ struct Published {
   reports::Result all;  // Concluded, and with one finding for each cause.
   int exit_code;
 };
+
+// Returns the text of the schedule of a cause's history. Publish adds the finding.
+std::string ScheduleTextOf(const SearchView& search, const Cause& cause, const TryOptions& options);
 
 // `workloads` are at least one result, not yet concluded. One without checks has only a headline,
 // which says why it was not tested.

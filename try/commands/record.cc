@@ -108,14 +108,12 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
 
   Changes changes;
-  std::optional<bool> has_succeeded;
-  const auto record = [&](Session& session, const Output&) -> absl::StatusOr<reports::Result> {
-    ASSIGN_OR_RETURN(has_succeeded, RunClient(options.command, session.pool(), changes));
-    return reports::Result();
-  };
-  RETURN_IF_ERROR(tester.UseSandbox(tester.project().workloads()[0], record).status());
-  if (!has_succeeded) return base::kExitUsage;
-  if (!*has_succeeded) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Trial> trial,
+                   tester.Open(tester.project().workloads()[0]));
+  if (trial->untested) return base::kExitUsage;
+  ASSIGN_OR_RETURN(const bool has_succeeded,
+                   RunClient(options.command, trial->session.pool(), changes));
+  if (!has_succeeded) {
     base::Warn(options.command[0] + " failed; nothing was saved");
     return base::kExitFailed;
   }

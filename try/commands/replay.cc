@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <functional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -70,21 +69,24 @@ class ReplayCommand {
     regression_.mutable_finding()->set_title(files[0].schedule.finding().title());
     regression_.mutable_finding()->set_id(files[0].schedule.finding().id());
     ASSIGN_OR_RETURN(settings_, PrepareReplay(files, options_, tester_));
-    ASSIGN_OR_RETURN(const Result first,
-                     Test(settings_.groups[0], std::bind_front(&ReplayCommand::FollowAll, this),
-                          std::bind_front(&ReplayCommand::TryExactly, this)));
-    return exit_code_.value_or(ExitCodeOf({first}));
+    ASSIGN_OR_RETURN(const std::unique_ptr<Trial> first, Open(settings_.groups[0]));
+    if (first->untested) return ExitCodeOf({*first->untested});
+    if (const std::optional<RunResult> run = TryExactly(first->session, first->output)) {
+      const auto& finding = settings_.only_schedule->schedule.finding();
+      return Finish({first->output.ResultOfRepetition(*run, finding)}, run, *first);
+    }
+    tester_.RunReference(*first);
+    if (first->untested) return ExitCodeOf({*first->untested});
+    return FollowAll(*first);
   }
 
  private:
-  absl::StatusOr<Result> Test(const ReplayGroup& group, Tester::Body body,
-                              const Tester::Shortcut& shortcut = nullptr) {
-    tester_.SetTriggers({{group.workload.campaign.name(), group.triggers}});
-    return tester_.Test(group.workload, body, shortcut);
+  absl::StatusOr<std::unique_ptr<Trial>> Open(const ReplayGroup& group) {
+    return tester_.Open(group.workload, group.triggers);
   }
 
-  // Implements Tester::Shortcut.
-  std::optional<absl::StatusOr<Result>> TryExactly(Session& session, const Output& output) {
+  // Returns the repetition of the only schedule's recording, if that needs no reference run.
+  std::optional<RunResult> TryExactly(Session& session, const Output& output) {
     if (!settings_.only_schedule) return std::nullopt;
     const absl::StatusOr<RunResult> run = RepeatExactly(settings_, session);
     ClearProgress();
@@ -97,8 +99,7 @@ class ReplayCommand {
     const bool is_warning =
         settings_.only_schedule->schedule.finding().severity() == reports::CauseReport::warning;
     if (!run.ok() || is_warning || !options_.test.outputs.html.empty()) return std::nullopt;
-    return Finish({output.ResultOfRepetition(*run, settings_.only_schedule->schedule.finding())},
-                  *run, session, output);
+    return *run;
   }
 
   static Exploration Follow(const Reference& reference, Session& session) {
@@ -114,38 +115,39 @@ class ReplayCommand {
       if (saved.report.outcome() == TriggerReport::gone)
         *regression_.add_triggers() = output.RegressionOf(saved.trigger);
     }
-    Result result = tester_.Collect(search, output, /*schedules=*/{});
+    Result result = tester_.Collect(search);
     if (!group.difference.empty()) result.mutable_campaign()->add_limits(group.difference);
     return result;
   }
 
-  Result FollowGroup(const ReplayGroup& group, const Reference& reference, Session& session,
-                     const Output& output) {
-    return Collect(group, {session, reference, Follow(reference, session)}, output);
+  absl::StatusOr<Result> FollowGroup(const ReplayGroup& group) {
+    ASSIGN_OR_RETURN(const std::unique_ptr<Trial> trial, Open(group));
+    tester_.RunReference(*trial);
+    if (trial->untested) return *trial->untested;
+    const Exploration found = Follow(trial->reference, trial->session);
+    return Collect(group, {trial->session, trial->reference, found}, trial->output);
   }
 
-  // `session` is that of the first group. It outlasts the others, because a pause needs it.
-  absl::StatusOr<Result> FollowAll(const Reference& reference, Session& session,
-                                   const Output& output) {
-    const Exploration first = Follow(reference, session);
+  // `trial` is that of the first group. It outlasts the others, because a pause needs it.
+  absl::StatusOr<int> FollowAll(Trial& trial) {
+    const Exploration first = Follow(trial.reference, trial.session);
     std::vector<Result> results = {
-        Collect(settings_.groups[0], {session, reference, first}, output)};
-    if (!options_.pause_at) session.pool().Suspend();
+        Collect(settings_.groups[0], {trial.session, trial.reference, first}, trial.output)};
+    if (!options_.pause_at) trial.session.pool().Suspend();
     for (const ReplayGroup& group : absl::MakeSpan(settings_.groups).subspan(1)) {
-      ASSIGN_OR_RETURN(results.emplace_back(),
-                       Test(group, std::bind_front(&ReplayCommand::FollowGroup, this, group)));
+      ASSIGN_OR_RETURN(results.emplace_back(), FollowGroup(group));
     }
     std::optional<RunResult> shown;
     if (settings_.only_schedule && !first.causes.empty())
       shown = first.results[first.causes[0].results[0]];
     if (options_.pause_at && !shown && first.results.size() > 1) shown = first.results[1];
-    return Finish(std::move(results), shown, session, output);
+    return Finish(std::move(results), shown, trial);
   }
 
-  // `shown` is the history of `session` whose timeline to print.
-  absl::StatusOr<Result> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
-                                Session& session, const Output& output) {
-    if (shown) output.PrintHistory(*shown);
+  // Returns the exit code. `shown` is the history of `trial` whose timeline to print.
+  absl::StatusOr<int> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
+                             Trial& trial) {
+    if (shown) trial.output.PrintHistory(*shown);
     const bool may_save = !regression_file_.empty() && !regression_.triggers().empty();
     bool has_diverged = false;
     for (Result& result : results) {
@@ -160,22 +162,22 @@ class ReplayCommand {
     const Published published = Publish(
         std::move(results), {.outputs = options_.test.outputs, .config = options_.test.config});
     std::fflush(stdout);
-    exit_code_ = published.exit_code;
-    if (has_diverged && exit_code_ == base::kExitIncomplete) exit_code_ = base::kExitDiverged;
+    int exit_code = published.exit_code;
+    if (has_diverged && exit_code == base::kExitIncomplete) exit_code = base::kExitDiverged;
     // A warning that is still there does not change the exit code.
     const bool fails = absl::c_any_of(published.all.campaign().triggers(), [](const auto& one) {
       return one.outcome() == TriggerReport::fails ||
              one.outcome() == TriggerReport::fails_otherwise;
     });
-    if (may_save && !fails && exit_code_ == base::kExitOk) {
-      RETURN_IF_ERROR(SaveRegression(session.campaign()));
+    if (may_save && !fails && exit_code == base::kExitOk) {
+      RETURN_IF_ERROR(SaveRegression(trial.session.campaign()));
     } else if (!regression_file_.empty()) {
       base::Warn(
           "no regression was saved, because the replay does not show that the finding is fixed");
     }
     if (options_.pause_at && shown)
-      RETURN_IF_ERROR(PauseAt(*options_.pause_at, shown->history, session, output));
-    return published.all;
+      RETURN_IF_ERROR(PauseAt(*options_.pause_at, shown->history, trial.session, trial.output));
+    return exit_code;
   }
 
   absl::Status SaveRegression(const config::Campaign& replayed) {
@@ -199,7 +201,6 @@ class ReplayCommand {
   ReplaySettings settings_;
   std::string regression_file_;
   schedule::Schedule regression_;  // Has the triggers that have passed so far.
-  std::optional<int> exit_code_;   // Set once the report is printed.
 };
 
 }  // namespace

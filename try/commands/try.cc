@@ -19,46 +19,104 @@
 #include "try/results/shard.h"
 #include "try/results/verdict.h"
 #include "try/search/planner.h"
-#include "try/search/recording.h"
 
 namespace try_ {
 namespace {
 
 using reports::Result;
 
-schedule::Arguments ArgumentsOf(const TryOptions& options) {
-  schedule::Arguments arguments;
-  arguments.set_config(options.config);
-  arguments.set_example(options.example);
-  *arguments.mutable_crds() = options.flags.crds();
-  *arguments.mutable_apply() = options.flags.apply();
-  *arguments.mutable_env() = options.flags.env();
-  arguments.mutable_command()->Assign(options.command.begin(), options.command.end());
-  return arguments;
+using Trials = std::vector<std::unique_ptr<Trial>>;
+
+// Returns the runs of one plan among the first `count` of `order`.
+std::vector<size_t> RunsOfPlan(size_t plan, const std::vector<RunIndex>& order, size_t count) {
+  std::vector<size_t> runs;
+  for (size_t at = 0; at < std::min(count, order.size()); ++at) {
+    if (order[at].plan == plan) runs.push_back(order[at].run);
+  }
+  return runs;
 }
 
-// Returns the text of the schedule of a cause's history. Publish adds the finding.
-std::string ScheduleTextOf(const SearchView& search, const Cause& cause, const Output& output,
-                           const TryOptions& options) {
-  const RunResult& run = search.exploration.results[cause.results[0]];
-  schedule::Schedule schedule = RecordedScheduleOf(
-      run.history, *search.reference.run, search.session.pool(), search.session.snapshots());
-  schedule.set_harm(HarmIdOf(run.Leading(), search.session));
-  config::Campaign& campaign = *schedule.mutable_campaign();
-  campaign = search.session.campaign();
-  *schedule.mutable_arguments() = ArgumentsOf(options);
-  RemoveKnownBugs(campaign);  // A replay shows them too.
-  return output.TextOfSchedule(std::move(schedule));
+// Executes the reference runs of each workload, and plans the faults of those that succeed. Both
+// happen in one turn, because each change of the workload takes a new set-up.
+absl::StatusOr<Trials> PlanWorkloads(TriggersByWorkload regressions, Tester& tester) {
+  const std::vector<config::Workload>& workloads = tester.project().workloads();
+  Trials trials;
+  for (const config::Workload& workload : workloads) {
+    ASSIGN_OR_RETURN(trials.emplace_back(),
+                     tester.Open(workload, regressions[workload.campaign.name()]));
+    Trial& trial = *trials.back();
+    tester.RunReference(trial);
+    if (trial.reference.status.ok()) {
+      trial.executor.emplace(Plan(trial.reference, trial.session), trial.reference, trial.session);
+      ClearProgress();
+    }
+    if (workloads.size() > 1) trial.session.pool().Suspend();
+  }
+  return trials;
 }
 
-// Returns the complete schedule of the only cause of a search.
-std::string ScheduleOfOnlyBug(const SearchView& search, const Output& output,
-                              const TryOptions& options) {
-  const Cause& cause = search.exploration.causes.at(0);
-  reports::CauseReport finding = output.FindingOf(search, cause);
-  finding.set_schedule(ScheduleTextOf(search, cause, output, options));
-  AddFindingToSchedule(finding);
-  return finding.schedule();
+std::vector<Trial*> PlannedAmong(const Trials& trials) {
+  std::vector<Trial*> planned;
+  for (const auto& trial : trials) {
+    if (trial->executor) planned.push_back(trial.get());
+  }
+  return planned;
+}
+
+// Queues the selected runs of all plans, prints their cost, and returns their order.
+std::vector<RunIndex> QueueRuns(const std::vector<Trial*>& planned, const TryOptions& options,
+                                Progress& progress) {
+  std::vector<RatedPlan> rated;
+  for (const Trial* trial : planned) rated.push_back(trial->executor->plan().rated());
+  const bool is_limited = options.runs_max.has_value();
+  std::vector<RunIndex> order = ExecutionOrder(rated, is_limited ? *options.runs_max : SIZE_MAX);
+  std::vector<PlanSummary> plans;
+  for (size_t at = 0; at < planned.size(); ++at) {
+    Trial& trial = *planned[at];
+    Selection selection =
+        SelectRuns(trial.executor->plan(),
+                   {.indexes = RunsOfPlan(at, order, order.size()), .is_limited = is_limited},
+                   trial.reference, trial.session);
+    plans.push_back(selection.summary);
+    trial.executor->Queue(std::move(selection));
+    progress.Add(trial.session);
+    if (options.is_verbose)
+      base::Warn(progress.PrefixOf(trial.session) + "plan: " + plans.back().Text());
+  }
+  for (const std::string& line : CostOf(plans, !is_limited && options.shard.empty()))
+    base::Warn(line);
+  return order;
+}
+
+// Executes ever longer prefixes of `order`, and leaves the last part to Finish. Following the order
+// run by run would take a new set-up for most runs.
+void TakeTurns(const std::vector<Trial*>& planned, const std::vector<RunIndex>& order) {
+  if (planned.size() < 2) return;
+  for (size_t count = kPullRequestRuns; count < order.size(); count *= 2) {
+    for (size_t at = 0; at < planned.size(); ++at) {
+      planned[at]->executor->RunFirst(RunsOfPlan(at, order, count).size());
+      planned[at]->session.pool().Suspend();
+    }
+  }
+  ClearProgress();
+}
+
+// Executes the remaining runs of a workload, releases its sandboxes, and returns its result.
+Result Finish(std::unique_ptr<Trial> trial, const TryOptions& options, Tester& tester) {
+  tester.progress().Remove(trial->session);
+  if (trial->untested) return *trial->untested;
+  const Exploration exploration =
+      trial->executor ? std::move(*trial->executor).Finish() : Unexplored(trial->session);
+  ClearProgress();
+  const SearchView search = {trial->session, trial->reference, exploration};
+  std::vector<std::string> schedules;
+  for (const Cause& cause : exploration.causes)
+    schedules.push_back(ScheduleTextOf(search, cause, options));
+  Result result = tester.Collect(search, schedules);
+  // A finding has its own copy of the reference run, and a shard's files stay on its machine.
+  if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard())
+    result.mutable_campaign()->set_reference_file(tester.Save(search, reports::kNoEvidence));
+  return result;
 }
 
 bool HasReplayArguments(Result& result) {
@@ -79,25 +137,17 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
   Project& project = tester.project();
   ASSIGN_OR_RETURN(TriggersByWorkload regressions, LoadRegressions(project, options));
-  tester.SetTriggers(std::move(regressions));
-
   FindingFiles files(options.schedule_dir);
-  tester.SaveBugsWith([&](const SearchView& search, const Output& output) {
-    return files.SaveEarly(ScheduleOfOnlyBug(search, output, options), search.session);
-  });
-  const auto report = [&](const SearchView& search, const Output& output) {
-    std::vector<std::string> schedules;
-    for (const Cause& cause : search.exploration.causes)
-      schedules.push_back(ScheduleTextOf(search, cause, output, options));
-    Result result = tester.Collect(search, output, schedules);
-    // A finding has its own copy of the reference run, and a shard's files stay on its machine.
-    if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard()) {
-      result.mutable_campaign()->set_reference_file(
-          tester.Save(search, output, reports::kNoEvidence));
-    }
-    return result;
-  };
-  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(report));
+  tester.progress().SaveBugsTo(files);
+  if (project.workloads().size() > 1) tester.progress().NameWorkloads();
+
+  ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), tester));
+  const std::vector<Trial*> planned = PlannedAmong(trials);
+  const std::vector<RunIndex> order = QueueRuns(planned, options, tester.progress());
+  TakeTurns(planned, order);
+  std::vector<Result> results;
+  for (auto& trial : trials) results.push_back(Finish(std::move(trial), options, tester));
+
   const Published published = Publish(results, {.outputs = options.outputs,
                                                 .config = options.config,
                                                 .files = &files,

@@ -8,7 +8,7 @@
 
 #include "reports/render/schedule_directory.h"
 #include "reports/result.pb.h"
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 #include "try/search/exploration.h"
 
 namespace try_ {

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "try/results/environment.h"
 #include "try/results/evidence.h"
+#include "try/search/environment.h"
 #include "try/search/reference.h"
 #include "try/search/schedule.h"
 
@@ -20,8 +20,7 @@ namespace try_ {
 class Output {
  public:
   // `session` must outlive the output.
-  Output(Session& session, Environment environment)
-      : session_(session), environment_(std::move(environment)) {}
+  explicit Output(Session& session) : session_(session) {}
 
   // These print to standard error.
 
@@ -54,8 +53,6 @@ class Output {
   // Returns a line for the simulated Pods that have ended by themselves, and one for those of
   // `long-running`.
   Texts AssumptionsOf(const Reference& reference) const;
-  // The id does not depend on the hidden values.
-  std::string IdOfRoot(const Root& root) const;
   // See DescriptionOf and ResultOf in result.h. `note` may be empty.
   reports::CauseReport FindingOf(const SearchView& search, const Cause& cause) const;
   reports::Result ResultOfSearch(const SearchView& search,
@@ -75,7 +72,7 @@ class Output {
                       const std::string& title) const;
 
   // It hides only inherited values, which a schedule must be able to expand again.
-  const Environment& environment() const { return environment_; }
+  const Environment& environment() const { return session_.options().environment; }
 
  private:
   // Returns the environment that hides the secrets of the runs so far.
@@ -83,7 +80,6 @@ class Output {
   void WarnOfTakenPorts(const RunRecord& run) const;
 
   Session& session_;
-  const Environment environment_;
 };
 
 }  // namespace try_

@@ -24,7 +24,7 @@
 #include "try/results/position.h"
 #include "try/results/schedule_file.h"
 #include "try/results/shard.h"
-#include "try/search/judge.h"
+#include "try/search/redactor.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
 #include "try/state/targets.h"
@@ -136,7 +136,7 @@ void AddTriggers(const SearchView& search, const Cause& cause, const Environment
     schedule::Trigger trigger =
         TriggerOf(ScheduleOf(run.history, search.session.snapshots()), search.session.campaign());
     trigger.set_faults(redactor.Redact(Describe(run.history)));
-    trigger.set_harm(HarmIdOf(run.Leading(), search.session));
+    trigger.set_harm(HarmIdOf(run.Leading(), redactor));
     HideSecrets(redactor, *trigger.mutable_runs());
     reports::ShardFinding::Trigger& added = *finding.add_triggers();
     added.set_key(TriggerKeyOf(run, search.session.campaign(), redactor));

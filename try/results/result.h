@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "reports/result.pb.h"
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 #include "try/search/exploration.h"
 
 namespace try_ {

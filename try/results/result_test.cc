@@ -39,7 +39,7 @@ class SearchResultTest : public testing::Test {
     ASSERT_EQ(search.Begin().ok(), error_.empty() || error_ == "silent");
     interrupted_ = interrupt;
     if (search.reference.status.ok()) search.Explore();
-    result_ = Output(search.session, Environment({})).ResultOfSearch(search.view());
+    result_ = Output(search.session).ResultOfSearch(search.view());
     Conclude(result_);
     text_ = reports::RenderTerminal(result_);
   }
@@ -335,7 +335,7 @@ TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
 
 TEST_F(SearchResultTest, ACampaignThatEndsEarlyDoesNotClaimAllItsRuns) {
   options_.runs_max = 5;
-  options_.is_out_of_time = [] { return true; };
+  options_.on.is_out_of_time = [] { return true; };
   Run("good");
   EXPECT_THAT(result_.headline(), HasSubstr("; at most 5 of "));
 }
@@ -356,21 +356,21 @@ TEST_F(SearchResultTest, AFaultThatNeverFiresCoversNothing) {
 }
 
 TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {
-  options_.is_out_of_time = [runs = 0]() mutable { return ++runs > 10; };
+  options_.on.is_out_of_time = [runs = 0]() mutable { return ++runs > 10; };
   Run("random-name");
   EXPECT_THAT(result_.headline(), testing::StartsWith("1 bug"));
   EXPECT_THAT(result_.headline(), HasSubstr("; incomplete: the time budget ran out"));
 }
 
 TEST_F(SearchResultTest, ABugFailsAnInterruptedCampaign) {
-  options_.announce = [&](const RunResult&) { interrupted_ = 1; };
+  options_.on.announce = [&](const RunResult&) { interrupted_ = 1; };
   Run("random-name");
   EXPECT_THAT(result_.headline(), HasSubstr("1 bug before the run was interrupted"));
   EXPECT_EQ(ExitCodeOf({result_}), 1);
 }
 
 TEST_F(SearchResultTest, AnInterruptedJudgementIsNoBug) {
-  options_.suspect = [&](const std::string&) { interrupted_ = 1; };
+  options_.on.suspect = [&](const std::string&) { interrupted_ = 1; };
   Run("counter");
   EXPECT_EQ(ExitCodeOf({result_}), 3) << text_;
 }

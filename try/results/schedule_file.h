@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "reports/report.pb.h"
 #include "try/config/file.h"
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 #include "try/search/schedule.pb.h"
 
 namespace try_ {

@@ -22,6 +22,7 @@
 #include "try/config/edit.h"
 #include "try/config/file.h"
 #include "try/results/result.h"
+#include "try/search/redactor.h"
 #include "try/state/text.h"
 
 namespace try_ {
@@ -141,10 +142,6 @@ auto OrderOfDiscovery(const reports::ShardFinding::Root& root) {
 }
 
 }  // namespace
-
-std::string RedactedIdOf(const Root& root, const Environment& redactor) {
-  return IdOf(root, [&](const std::string& text) { return redactor.Redact(text); });
-}
 
 void AddRoots(const SearchView& search, const Cause& cause, const Environment& redactor,
               reports::CauseReport& report) {

@@ -5,13 +5,10 @@
 #define TRY_RESULTS_SHARD_H_
 
 #include "reports/result.pb.h"
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 #include "try/search/exploration.h"
 
 namespace try_ {
-
-// Returns the root's id in reports, which does not depend on the values that `redactor` hides.
-std::string RedactedIdOf(const Root& root, const Environment& redactor);
 
 // Fills `report.shard` for a cause of the search. Ids do not depend on the values that `redactor`
 // hides; the caller must apply it to the other fields.

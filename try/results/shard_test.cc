@@ -164,7 +164,7 @@ TEST_F(TryShardsTest, AnInconclusiveShardMakesTheMergeInconclusive) {
 TEST_F(TryShardsTest, NoTimeBudgetPassesUnlessEveryRunFits) {
   const reports::Result whole = Run("good");
   int runs_left = 0;
-  options_.is_out_of_time = [&] { return runs_left-- <= 0; };
+  options_.on.is_out_of_time = [&] { return runs_left-- <= 0; };
   for (int budget = 0;; budget += 3) {
     runs_left = budget;
     const reports::Result result = Run("good");
@@ -182,7 +182,7 @@ TEST_F(TryShardsTest, NoTimeBudgetPassesUnlessEveryRunFits) {
 
 TEST_F(TryShardsTest, AShardOutOfTimeLeavesTheMergeUndecided) {
   std::vector<ShardFile> shards = RunShards("good", 2);
-  options_.is_out_of_time = [] { return true; };
+  options_.on.is_out_of_time = [] { return true; };
   shards[1].result = Run("good", 2, 2);
   const reports::Result merged = *MergeShards(shards);
   EXPECT_EQ(merged.verdict(), "undecided");

@@ -190,7 +190,7 @@ std::optional<History> Executor::RunUntilFired(const QueuedRun& next) {
     found_.untested.push_back({reason, next.run, next.position, obstacle});
     return std::nullopt;
   };
-  if (session_.options().is_out_of_time()) return skip(UntestedFault::Reason::kOutOfTime);
+  if (session_.listener().IsOutOfTime()) return skip(UntestedFault::Reason::kOutOfTime);
   for (; request.repetition < (found_.nondeterminism.empty() ? 1 : kInjectionAttempts);
        ++request.repetition) {
     const absl::StatusOr<Segment> segment = Execute(request, session_.pool());
@@ -223,8 +223,10 @@ void Executor::AddResult(RunResult result) {
   const RunResult& run = found_.results.emplace_back(std::move(result));
   session_.quoted().Add(run);
   if (!HasError(run.differences)) return;
-  if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); }))
-    session_.options().announce(run);
+  if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); })) {
+    const Exploration alone = {.results = {run}, .causes = {{.results = {0}, .roots = run.roots}}};
+    session_.listener().OnBug({session_, reference_, alone});
+  }
   announced_.insert(run.roots.begin(), run.roots.end());
 }
 

@@ -6,6 +6,7 @@
 #include "try/config/campaign.h"
 #include "try/search/guesses.h"
 #include "try/search/injected.h"
+#include "try/search/redactor.h"
 #include "try/search/replayer.h"
 
 namespace try_ {
@@ -17,12 +18,6 @@ void MakeUnconfirmed(RunResult& run) {
 }
 
 }  // namespace
-
-std::string HarmIdOf(const Difference& difference, const Session& session) {
-  return session.options().id_of(
-      {.subject = {.type = difference.object.type, .kind = difference.object.kind},
-       .harm = HarmKeyOf(difference)});
-}
 
 // Makes the differences warnings, and the search incomplete.
 void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
@@ -40,11 +35,12 @@ void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
     const config::Match& match = session_.campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
     Circumstances around = {.faults = run.faults};
+    const Environment redactor = RedactorOf(session_);
     const Difference& lead = run.differences[LeadOf(run.history, run.differences).index];
     for (const Root& root : run.roots) {
       if (root.is_link()) continue;
       for (const Root& one : WithGraverEffects(root, lead))
-        around.ids.insert(session_.options().id_of(one));
+        around.ids.insert(RedactedIdOf(one, redactor));
     }
     const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
     if (std::erase_if(run.differences, is_accepted) == 0) continue;
@@ -109,11 +105,12 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
 
 // Returns whether a failing run has gone through the whole workload without the trigger's harm.
 bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
+  const Environment redactor = RedactorOf(session_);
   const bool has_converged = run.history.back().record->end == RunRecord::End::kConverged;
   return has_converged && reference_.success.IsProven() && !saved.trigger.harm().empty() &&
          absl::c_none_of(run.differences, [&](const Difference& one) {
            return one.kind == CheckKind::kBlocked ||
-                  HarmIdOf(one, session_) == saved.trigger.harm();
+                  HarmIdOf(one, redactor) == saved.trigger.harm();
          });
 }
 

@@ -14,9 +14,6 @@ namespace try_ {
 
 inline constexpr char kPreemption[] = "a thread that did not block was preempted";
 
-// Returns the value of schedule::Trigger::harm for a history with this leading difference.
-std::string HarmIdOf(const Difference& difference, const Session& session);
-
 class Judge {
  public:
   // `reference` must have succeeded. The arguments must outlive the judge.

@@ -130,7 +130,7 @@ TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
   FakeOptions options = Options("good");
   std::optional<FakeSearch> search;
   std::string lines;
-  options.pool.on_progress = [&] { lines += ProgressOf(search->session) + "\n"; };
+  options.on.progress = [&](const std::string& line) { lines += line + "\n"; };
   ASSERT_TRUE(search.emplace(options).Begin().ok());
   EXPECT_THAT(lines, HasSubstr("starting the API server"));
   EXPECT_THAT(lines, HasSubstr("executing reference run 2"));
@@ -139,7 +139,7 @@ TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
 TEST_F(SearchTest, ProgressCountsTheRunsOfTheOracles) {
   FakeOptions options = Options("counter");
   std::string lines;
-  options.pool.on_progress = [&] { lines += ProgressOf(search_->session) + "\n"; };
+  options.on.progress = [&](const std::string& line) { lines += line + "\n"; };
   Explore(options);
   EXPECT_THAT(lines, HasSubstr("; further run 2 to judge a difference"));
 }
@@ -362,7 +362,7 @@ TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
               ElementsAre(HasSubstr("crashes"), HasSubstr("stale"), HasSubstr("response")));
   std::vector<std::string> lines;
   options = Options("random-name");
-  options.announce = [&](const RunResult& bug) {
+  options.on.announce = [&](const RunResult& bug) {
     lines.push_back(absl::StrCat("after ", search_->session.activity().runs_done,
                                  " runs: ", TitleOf(bug.Leading())));
   };
@@ -402,7 +402,7 @@ TEST_F(SearchTest, ADifferenceIsShownBeforeItIsJudgedWithinTheLimits) {
   FakeOptions options = Options("counter");
   options.runs_max = 1;
   std::optional<uint64_t> runs_at_suspicion;
-  options.suspect = [&](const std::string& title) {
+  options.on.suspect = [&](const std::string& title) {
     EXPECT_THAT(title, HasSubstr("status.starts"));
     if (!runs_at_suspicion) runs_at_suspicion = search_->session.pool().runs_done();
   };
@@ -417,7 +417,7 @@ TEST_F(SearchTest, ADifferenceIsShownBeforeItIsJudgedWithinTheLimits) {
   CampaignIn(options).set_judging_runs_max(2);
   EXPECT_EQ(further_runs(), 2u);
   EXPECT_THAT(search_->exploration.incomplete, ElementsAre(HasSubstr("more than 2 runs")));
-  options.is_out_of_time = [&] { return runs_at_suspicion.has_value(); };
+  options.on.is_out_of_time = [&] { return runs_at_suspicion.has_value(); };
   EXPECT_EQ(further_runs(), 0u);
   EXPECT_THAT(search_->exploration.incomplete, ElementsAre(HasSubstr("the time budget ran out")));
 }

@@ -19,13 +19,19 @@ void QuotedRuns::Add(const RunResult& result) {
 Session::Session(SearchOptions options)
     : options_(std::move(options)),
       snapshots_(options_.pool.directory),
-      pool_(options_.pool),
-      judging_runner_(pool_, {.is_out_of_time = [this] { return options_.is_out_of_time(); },
+      pool_(PoolOptions()),
+      judging_runner_(pool_, {.is_out_of_time = [this] { return listener().IsOutOfTime(); },
                               .before_new_run =
                                   [this] {
                                     if (!activity_.suspicion.empty())
-                                      options_.suspect(activity_.suspicion);
+                                      listener().OnSuspicion(*this, activity_.suspicion);
                                   }}) {}
+
+WorkerPoolOptions Session::PoolOptions() {
+  WorkerPoolOptions pool = options_.pool;
+  pool.on_progress = [this] { listener().OnProgress(*this); };
+  return pool;
+}
 
 absl::Status Session::Open() {
   for (const config::Rule& rule : campaign().rules()) {

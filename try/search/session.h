@@ -5,13 +5,13 @@
 #define TRY_SEARCH_SESSION_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "try/search/cause.h"
+#include "try/search/environment.h"
 #include "try/search/judging_runner.h"
 #include "try/search/planner.h"
 #include "try/search/schedule.pb.h"
@@ -33,21 +33,33 @@ struct SavedTrigger {
   uint32_t seeds = 1;
 };
 
+class Session;
+struct SearchView;
+
+// Follows a search for the user, and ends it when the time is up. By default it does nothing.
+class Listener {
+ public:
+  virtual ~Listener() = default;
+
+  // Follows each poll of the sandboxes; see ProgressOf.
+  virtual void OnProgress(Session&) {}
+  // Receives the title of a difference before the oracles execute further runs to judge it.
+  virtual void OnSuspicion(Session&, const std::string& /*title*/) {}
+  // Receives the first run that shows each bug, as the only result and cause of a search.
+  virtual void OnBug(const SearchView&) {}
+  // Precedes each run of the search or of the oracles. Once it returns true, the remaining runs are
+  // untested.
+  virtual bool IsOutOfTime() { return false; }
+};
+
 struct SearchOptions {
   WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
   std::vector<SavedTrigger> triggers = {};
   // If set, runs are shared with the other searches that use it.
   FirstSteps* first_steps = nullptr;
-  // Receives the first run that shows each bug.
-  std::function<void(const RunResult&)> announce = [](const RunResult&) {};
-  // Receives the title of a difference before the oracles execute further runs to judge it.
-  std::function<void(const std::string&)> suspect = [](const std::string&) {};
-  // Returns the id that reports give to a root.
-  std::function<std::string(const Root&)> id_of = [](const Root& root) { return IdOf(root); };
-  // Called before each run of the search or of the oracles. Once it returns true, the remaining
-  // runs are untested.
-  std::function<bool()> is_out_of_time = [] { return false; };
+  Environment environment = Environment({});  // That of the campaign's `env`.
+  Listener* listener = nullptr;               // If set, it must outlive the session.
 };
 
 // The work in progress, for the line that reports it.
@@ -84,6 +96,7 @@ class Session {
   const protocol::Opened& opened() const { return opened_; }  // Empty until Open succeeds.
   bool was_interrupted() const;
 
+  Listener& listener() { return options_.listener != nullptr ? *options_.listener : silent_; }
   WorkerPool& pool() { return pool_; }
   const WorkerPool& pool() const { return pool_; }
   JudgingRunner& judging_runner() { return judging_runner_; }
@@ -92,7 +105,10 @@ class Session {
   QuotedRuns& quoted() { return quoted_; }
 
  private:
+  WorkerPoolOptions PoolOptions();
+
   const SearchOptions options_;
+  Listener silent_;
   SnapshotStore snapshots_;
   WorkerPool pool_;
   JudgingRunner judging_runner_;

@@ -3,6 +3,7 @@
 #ifndef TRY_SEARCH_TEST_UTIL_H_
 #define TRY_SEARCH_TEST_UTIL_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,8 +12,21 @@
 
 namespace try_ {
 
+struct FakeListener final : Listener {
+  void OnProgress(Session& session) override { progress(ProgressOf(session)); }
+  void OnSuspicion(Session&, const std::string& title) override { suspect(title); }
+  void OnBug(const SearchView& search) override { announce(search.exploration.results.at(0)); }
+  bool IsOutOfTime() override { return is_out_of_time(); }
+
+  std::function<void(const std::string&)> progress = [](const std::string&) {};
+  std::function<void(const std::string&)> suspect = [](const std::string&) {};
+  std::function<void(const RunResult&)> announce = [](const RunResult&) {};
+  std::function<bool()> is_out_of_time = [] { return false; };
+};
+
 struct FakeOptions : SearchOptions {
   std::optional<size_t> runs_max = {};
+  FakeListener on = {};
 };
 
 inline config::Campaign& CampaignIn(FakeOptions& options) {
@@ -39,7 +53,13 @@ inline FakeOptions WithFake(const std::vector<std::string>& command, const std::
 
 // The phases of one workload, and their values so far.
 struct FakeSearch {
-  explicit FakeSearch(const FakeOptions& options) : session(options), runs_max(options.runs_max) {}
+  explicit FakeSearch(const FakeOptions& options)
+      : listener(options.on), session(WithListener(options)), runs_max(options.runs_max) {}
+
+  SearchOptions WithListener(SearchOptions options) {
+    options.listener = &listener;
+    return options;
+  }
 
   // Opens the session and executes its reference runs.
   absl::Status Begin() {
@@ -60,6 +80,7 @@ struct FakeSearch {
 
   SearchView view() { return {session, reference, exploration}; }
 
+  FakeListener listener;
   Session session;
   std::optional<size_t> runs_max;
   Reference reference;

@@ -1,7 +1,7 @@
 // The variables of the setting `env`, and the removal of inherited values from all output.
 
-#ifndef TRY_RESULTS_ENVIRONMENT_H_
-#define TRY_RESULTS_ENVIRONMENT_H_
+#ifndef TRY_SEARCH_ENVIRONMENT_H_
+#define TRY_SEARCH_ENVIRONMENT_H_
 
 #include <map>
 #include <string>
@@ -42,4 +42,4 @@ class Environment {
 
 }  // namespace try_
 
-#endif  // TRY_RESULTS_ENVIRONMENT_H_
+#endif  // TRY_SEARCH_ENVIRONMENT_H_

@@ -1,4 +1,4 @@
-#include "try/results/inner_values.h"
+#include "try/search/inner_values.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "try/oracles/json.h"
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 #include "try/state/text.h"
 
 namespace try_ {

@@ -1,4 +1,4 @@
-#include "try/results/environment.h"
+#include "try/search/environment.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "try/results/inner_values.h"
+#include "try/search/inner_values.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 // punctuation that they share, and in several ways if that is ambiguous.
 // See: docs/try/findings.md#secrets
 
-#ifndef TRY_RESULTS_INNER_VALUES_H_
-#define TRY_RESULTS_INNER_VALUES_H_
+#ifndef TRY_SEARCH_INNER_VALUES_H_
+#define TRY_SEARCH_INNER_VALUES_H_
 
 #include <set>
 #include <string>
@@ -19,4 +19,4 @@ std::set<std::string> InnerValuesOf(const std::string& text);
 
 }  // namespace try_
 
-#endif  // TRY_RESULTS_INNER_VALUES_H_
+#endif  // TRY_SEARCH_INNER_VALUES_H_
