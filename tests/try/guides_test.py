@@ -1,0 +1,43 @@
+"""Follows the tutorial and the how-to guides of `try`."""
+
+import shutil
+
+import pytest
+
+from support import TREE, guides
+from support.programs import Program
+
+pytestmark = pytest.mark.usefixtures("shared_sandbox")
+
+
+@pytest.fixture
+def stopgap(stopgap_program, try_program, directory):
+    return Program(stopgap_program, directory, STOPGAP_TRY=try_program)
+
+
+@pytest.fixture
+def project(directory):
+    """Makes the example controllers look like a user's repository."""
+    for name in ("bin", "config"):
+        (directory / name).mkdir()
+    shutil.copy(TREE / ".stopgap/example-controllers", directory / "bin/manager")
+    for name in ("crds.yaml", "task.yaml", "migration.yaml"):
+        shutil.copy(TREE / "examples/controllers" / name, directory / "config")
+
+
+def test_the_tutorial_finds_and_fixes_a_bug(stopgap):
+    # Its other commands need kubebuilder's project.
+    guides.follow("docs/try/tutorial.md", stopgap, [1, 0], only="--example")
+
+
+def test_a_finding_reads_as_in_the_guide(stopgap):
+    guides.follow("docs/try/fix-a-finding.md", stopgap, [1, 1, 0])
+
+
+def test_the_guide_leads_to_a_first_verdict(stopgap, project):
+    guides.follow("docs/try/first-verdict.md", stopgap, [0, 0, 1])
+
+
+@pytest.mark.installs("postgres")
+def test_the_guide_adds_postgres(stopgap, project):
+    guides.follow("docs/try/add-a-server.md", stopgap, [3, 0, 0, 0, 1])
