@@ -100,7 +100,7 @@ absl::StatusOr<std::string> Explanation(const std::string& name) {
     defined.push_back({.name = std::string(term.name),
                        .kind = "a term",
                        .definition = std::string(term.meaning),
-                       .page = "lifecycle/concepts.md"});
+                       .page = "glossary.md"});
   }
   // A term may also be the name of a field.
   std::vector<std::string> meanings;

@@ -1,6 +1,6 @@
 // The terms of the lifecycle that a report may use and that the README does not introduce.
 //
-// See: docs/lifecycle/concepts.md for the full definitions.
+// See: docs/glossary.md, which has all terms.
 
 #ifndef REPORTS_RENDER_TERMS_H_
 #define REPORTS_RENDER_TERMS_H_

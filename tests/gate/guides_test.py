@@ -36,3 +36,9 @@ def test_the_scenario_of_the_guide_reaches_its_goals(stopgap):
 ])
 def test_a_quotation_must_match_line_by_line(quoted, is_shown):
     assert guides.shows("one\ntwo 2\nthree\n", quoted) == is_shown
+
+
+def test_the_glossary_has_each_term_that_a_report_defines():
+    terms = re.findall(r'(?m)^    \{"([\w-]+)",', (TREE / "reports/render/terms.cc").read_text())
+    words = set(re.findall(r"[\w-]+", (TREE / "docs/glossary.md").read_text("utf-8")))
+    assert terms and set(terms) - words == set()
