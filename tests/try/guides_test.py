@@ -1,8 +1,11 @@
 """Follows the tutorial and the how-to guides of `try`."""
 
+import json
+import re
 import shutil
 
 import pytest
+import yaml
 
 from support import TREE, guides
 from support.programs import Program
@@ -41,3 +44,17 @@ def test_the_guide_leads_to_a_first_verdict(stopgap, project):
 @pytest.mark.installs("postgres")
 def test_the_guide_adds_postgres(stopgap, project):
     guides.follow("docs/try/add-a-server.md", stopgap, [3, 0, 0, 0, 1])
+
+
+@pytest.mark.installs("full-test")
+@pytest.mark.parametrize("page", ["first-verdict", "fix-a-finding", "add-a-server"])
+def test_the_settings_of_a_guide_are_valid(stopgap, page):
+    import jsonschema
+
+    schema = json.loads(stopgap.report(0, "init --schema"))
+    blocks = re.findall(r"(?s)```yaml\n(.*?)```", (TREE / f"docs/try/{page}.md").read_text("utf-8"))
+    assert blocks
+    for block in blocks:
+        jsonschema.validate(yaml.safe_load(block), schema)
+    with pytest.raises(jsonschema.ValidationError):
+        jsonschema.validate({"host": ["localhost"]}, schema)
