@@ -170,6 +170,8 @@ TEST(EndStateTest, AnObstacleMustExistAndBeNamed) {
       stage.ChangeSchema([&](auto& schema) {
         schema.mutable_status()->set_phase(api::phase::kFailed);
         schema.mutable_status()->set_next_reconciliation_time_ms(retry_ms);
+        schema.mutable_status()->clear_plan();
+        schema.mutable_status()->clear_source();
         schema.mutable_status()->add_conditions()->set_message(
             is_named ? "cannot find verification-policy" : "it failed");
       });

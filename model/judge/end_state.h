@@ -11,6 +11,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/run.h"
 #include "model/catalog/objects.h"
@@ -37,8 +38,8 @@ class EndState {
   // If `loop` says what the resource repeats, it takes the place of the phase.
   std::string DescribeHang(absl::string_view loop = "") const;
 
-  // Returns the resource that DescribeHang describes, or an empty view.
-  ResourceView StuckResource() const;
+  // Returns the resources that are neither in sync nor ask for a person.
+  std::vector<ResourceView> StuckResources() const;
 
  private:
   guarantees::Recovery RecoveryOf(const ResourceView& view) const;

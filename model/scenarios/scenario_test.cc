@@ -464,7 +464,8 @@ class Filler {
     if (scenario.earlier_acts().empty() && scenario.earlier_releases() > 1)
       scenario.clear_artifacts();
     if (!schema) scenario.clear_statements();
-    if (scenario.family() != Scenario::SCHEMA) scenario.clear_lasting_failure();
+    if (scenario.family() != Scenario::SCHEMA && !scenario.lasting_failure().empty())
+      scenario.set_lasting_failure("migration-history-no-result");
     if (!migration) scenario.clear_files();
     if (migration && scenario.files_size() == 0) scenario.add_files();
     for (int i = 0; i < scenario.files_size(); ++i) {

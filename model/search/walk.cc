@@ -1,6 +1,8 @@
 #include "model/search/walk.h"
 
+#include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -22,6 +24,36 @@ constexpr int kStepsAtOnceMax = 3000;
 constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
+
+// The states of a quiet phase in which only the clock could move on, and some resource was stuck.
+class IdleStates {
+ public:
+  void Add(engine::Key128 key, const std::vector<ResourceView>& stuck) {
+    last_ = key;
+    visits_[key].push_back(stuck_.size());
+    std::set<lifecycle::api::Key>& resources = stuck_.emplace_back();
+    for (const ResourceView& resource : stuck) resources.insert(*resource.key);
+  }
+
+  // Returns how often the last state has occurred.
+  int Rounds() const { return static_cast<int>(visits_.at(last_).size()); }
+
+  // Whether the last state closes a cycle in which no resource is stuck throughout. Two resources
+  // that each fail for good need never wait at the same time, because their attempts take long.
+  bool ResourcesRestInTurns() const {
+    const std::vector<size_t>& visits = visits_.at(last_);
+    if (visits.size() < 2) return false;
+    return absl::c_none_of(stuck_.back(), [&](const lifecycle::api::Key& resource) {
+      return std::all_of(stuck_.begin() + visits[visits.size() - 2], stuck_.end(),
+                         [&](const auto& resources) { return resources.contains(resource); });
+    });
+  }
+
+ private:
+  engine::Key128 last_;
+  std::map<engine::Key128, std::vector<size_t>> visits_;  // Indexes into `stuck_`.
+  std::vector<std::set<lifecycle::api::Key>> stuck_;
+};
 
 // Counts premises and excuses, and keeps the violation of the first property. Guarantees come
 // first.
@@ -132,18 +164,22 @@ bool Walk::Take(const Move& move) {
 bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
   const size_t moves_before = moves_.size();
   base::Random random(system_.Key(state_).lo);
-  std::map<engine::Key128, int> idle_rounds;
+  IdleStates idle;
   int steps_at_once = 0;
   bool is_deadlock = false;
   for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
     if (is_known_to_recover()) return false;
     const QuietSteps quiet = QuietStepsOf(Steps());
+    if (quiet.automatic.empty() && status_ == engine::StateStatus::kOpen) {
+      idle.Add(system_.Key(state_), system_.EndStateOf(state_).StuckResources());
+      if (idle.ResourcesRestInTurns()) status_ = engine::StateStatus::kWaiting;
+    }
     if (!quiet.automatic.empty()) {
       Take({random.OneOf(quiet.automatic)});
     } else if (status_ != engine::StateStatus::kOpen) {
       ++counts_.premises[static_cast<size_t>(PropertyNamed(kRecoveryEnds))];
       return true;
-    } else if (quiet.clock && ++idle_rounds[system_.Key(state_)] < kIdleRoundsMax) {
+    } else if (quiet.clock && idle.Rounds() < kIdleRoundsMax) {
       Take({*quiet.clock});
       steps_at_once = 0;
     } else {
@@ -233,9 +269,9 @@ std::string DescribeLoop(const std::vector<Attempt>& attempts) {
 
 std::string DescribeHang(const OperatorSystem& system, const sim::World& stuck) {
   const EndState end = system.EndStateOf(stuck);
-  const ResourceView resource = end.StuckResource();
-  if (resource.key == nullptr) return end.DescribeHang();
-  return end.DescribeHang(DescribeLoop(AttemptsAfter(system, stuck, *resource.key)));
+  const std::vector<ResourceView> resources = end.StuckResources();
+  if (resources.empty()) return end.DescribeHang();
+  return end.DescribeHang(DescribeLoop(AttemptsAfter(system, stuck, *resources.front().key)));
 }
 
 engine::Path PathOf(OperatorSystem& system, const sim::World& start,

@@ -330,8 +330,9 @@ TEST(MigrationRunTest, ApplyRecordsEveryFile) {
   EXPECT_TRUE(at.TheOperation().finished_ok);
 }
 
+// The run sends the dirty row, three statements, and the update of that row.
 TEST(MigrationRunTest, ATransactionalFileIsAppliedWholeOrNotAtAll) {
-  for (int32_t k = 0; k <= 4; ++k) {
+  for (int32_t k = 0; k <= 5; ++k) {
     SCOPED_TRACE(k);
     ActorWorld at;
     at.UseMigration({{.statements = 3}});
@@ -340,15 +341,15 @@ TEST(MigrationRunTest, ATransactionalFileIsAppliedWholeOrNotAtAll) {
     at.Take(KillPodStep{KillPodStep::kHard, k});
 
     const Database::File& file = at.TheDatabase().files[0];
-    EXPECT_EQ(file.committed, k == 4 ? 3 : 0);
-    EXPECT_EQ(file.recorded, k == 4);
-    EXPECT_FALSE(file.dirty);
+    EXPECT_EQ(file.committed, k == 5 ? 3 : 0);
+    EXPECT_EQ(file.recorded, k == 5);
+    EXPECT_EQ(file.dirty, k > 0 && k < 5);
     EXPECT_EQ(at.TheOperation().effect[0].committed, file.committed);
   }
 }
 
 TEST(MigrationRunTest, AFileWithoutTransactionIsCommittedStatementByStatement) {
-  for (int32_t k = 0; k <= 4; ++k) {
+  for (int32_t k = 0; k <= 5; ++k) {
     SCOPED_TRACE(k);
     ActorWorld at;
     at.UseMigration({{.statements = 3, .transactional = false}});
@@ -357,9 +358,9 @@ TEST(MigrationRunTest, AFileWithoutTransactionIsCommittedStatementByStatement) {
     at.Take(KillPodStep{KillPodStep::kHard, k});
 
     const Database::File& file = at.TheDatabase().files[0];
-    EXPECT_EQ(file.committed, std::min(k, 3));
-    EXPECT_EQ(file.recorded, k == 4);
-    EXPECT_EQ(file.dirty, k > 0 && k < 4);
+    EXPECT_EQ(file.committed, std::clamp(k - 1, 0, 3));
+    EXPECT_EQ(file.recorded, k == 5);
+    EXPECT_EQ(file.dirty, k > 0 && k < 5);
   }
 }
 
@@ -539,7 +540,7 @@ TEST(RunnerTest, AChildIsOverTwoThirdsOfTheGraceAfterItsDeadline) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(RunStep{RunStep::kPause, 1});
+  at.Take(RunStep{RunStep::kPause, 2});
   const int64_t deadline = kTestStartMs + TestJob{}.window_ms;
 
   at.Take(StepKind::kAdvanceClock);
