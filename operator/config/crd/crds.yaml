@@ -694,7 +694,7 @@ spec:
                         controllerStateVersion: {type: integer, format: int64}
                         ptahVersion: {type: string}
                         runnerImage: {type: string}
-                    failure: {type: string}
+                    connectsAsSpecified: {type: boolean}
                 pendingLockRelease:
                   type: object
                   properties:
@@ -734,6 +734,13 @@ spec:
                       message: {type: string}
                     required:
                       - message
+                unconfirmedApply:
+                  type: object
+                  properties:
+                    artifactDigest: {type: string}
+                    targetIdentityDigest: {type: string}
+                    succeeded: {type: boolean}
+                    failure: {type: string}
             apiVersion:
               type: string
             kind:
@@ -1231,6 +1238,13 @@ spec:
                     leaseEpoch: {type: string}
                 verificationPolicyUID: {type: string}
                 verificationPolicyDigest: {type: string}
+                unconfirmedApply:
+                  type: object
+                  properties:
+                    artifactDigest: {type: string}
+                    targetIdentityDigest: {type: string}
+                    succeeded: {type: boolean}
+                    failure: {type: string}
             apiVersion:
               type: string
             kind:
