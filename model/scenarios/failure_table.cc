@@ -69,6 +69,8 @@ std::pair<const char*, const char*> ResponseTo(const sim::FailureCell& cell) {
   const bool is_schema = operation.family == sim::Family::kSchema;
   if (cell.mode == FailureMode::kNoEffect) return {"hold-back-a-repeated-apply", "claim-written"};
   if (operation.is_apply && is_schema) return {"wait-after-a-failed-run", "apply-unknown"};
+  if (operation.is_apply && cell.mode == FailureMode::kNoResult)
+    return {"write-the-unresolved-record", "run-accounted"};
   if (operation.is_apply) return {"account-for-a-migration-run", "run-accounted"};
   const bool is_proof = is_schema && operation.follows_an_apply;
   return {is_proof ? "report-a-proof-that-cannot-finish" : "resolve-the-source-again",
@@ -91,6 +93,8 @@ std::string ScenarioOf(const sim::FailureCell& cell) {
                                    : "files { version: 1 statements: 1 transactional: true }");
   absl::StrAppend(&text, "\nlasting_failure: \"", cell.Name(), "\"\n");
   if (!operation.is_apply && !operation.follows_an_apply) text += "from_start: true\n";
+  // Otherwise the user would correct it before the Job's deadline.
+  if (cell.mode == FailureMode::kNeverStarts) text += "world { slow_people: true }\n";
   if (operation.is_apply && !is_schema) text += "person { what: \"acknowledge\" }\n";
   for (const Act act : CorrectionsOf(cell)) {
     absl::StrAppend(&text, "person { what: \"", sim::ActName(act), "\" }\nreaches: \"act ",
