@@ -95,10 +95,18 @@ TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{2, 1, 0}));
 }
 
+TEST(ExploringTest, ShardsGetEqualSumsOfSizes) {
+  const TemporaryRoot tree("shards");
+  for (const char* name : {"a", "b", "c", "d", "e"}) tree.Add(name, "family: SCHEMA\n");
+  EXPECT_EQ(ShardsOf(*ScenariosNamed({}), 2), (std::vector<uint32_t>{1, 2, 1, 2, 1}));
+  ASSERT_TRUE(base::WriteFile(OrderPath(), "a 10\nb 20\nc 100\nd 30\ne 40\n").ok());
+  EXPECT_EQ(ShardsOf(*ScenariosNamed({}), 2), (std::vector<uint32_t>{2, 2, 1, 2, 2}));
+}
+
 TEST(ExploringTest, StartsWithTheLargestUnlessItMayStopEarly) {
   const TemporaryRoot tree("largest");
   for (const char* name : {"large", "new", "small"}) tree.Add(name, "family: SCHEMA\n");
-  ASSERT_TRUE(base::WriteFile(OrderPath(), "small\nlarge\n").ok());
+  ASSERT_TRUE(base::WriteFile(OrderPath(), "large 20\nsmall 3\n").ok());
   ExploreRequest request;
   request.scenarios = *ScenariosNamed({});
   request.deadline = absl::InfinitePast();  // Only the order matters.

@@ -15,6 +15,7 @@
 #include "gate/explore.h"
 #include "gate/finish.h"
 #include "gate/follow_up.h"
+#include "gate/order.h"
 #include "gate/regressions.h"
 #include "gate/swarm.h"
 #include "model/catalog/assumptions.h"
@@ -45,19 +46,19 @@ constexpr uint64_t kExhaustiveStates = 40'000;
 constexpr uint32_t kMergeChecks = 2;
 constexpr uint32_t kExhaustiveMergeChecks = 16;
 
-// Returns whether the shard takes the scenario or regression with the index `at`. Assignment is
-// round-robin because those with similar names tend to have similar costs.
+// Returns whether the shard takes the regression with the index `at`. They cost about the same.
 bool ShardTakes(const reports::Shard& shard, size_t at) {
   return at % shard.count() + 1 == shard.number();
 }
 
 // Records the selection in `shard`, and removes the scenarios of the other shards.
 void SelectShard(std::vector<model::LoadedScenario>& scenarios, reports::Shard& shard) {
+  const std::vector<uint32_t> shard_of = ShardsOf(scenarios, shard.count());
   std::vector<model::LoadedScenario> selected;
   for (size_t at = 0; at < scenarios.size(); ++at) {
     reports::AddInput("scenario " + scenarios[at].name, scenarios[at].sha256, shard);
     shard.add_planned(scenarios[at].name);
-    if (!ShardTakes(shard, at)) continue;
+    if (shard_of[at] != shard.number()) continue;
     shard.add_taken(scenarios[at].name);
     selected.push_back(std::move(scenarios[at]));
   }

@@ -1,12 +1,13 @@
-// The order in which the gate explores its scenarios. The sizes are measured and checked in, so
-// that all runs agree on the order.
+// The order in which the gate explores its scenarios, and their division among shards. The sizes
+// are measured and checked in, so that all runs agree on both.
 //
-// The order changes no verdict, so the file need not be up to date.
+// Neither changes a verdict, so the file need not be up to date.
 
 #ifndef GATE_ORDER_H_
 #define GATE_ORDER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@ namespace gate {
 // Returns the path of scenarios/order.txt.
 std::string OrderPath();
 
-// Returns the contents for that file: the scenarios of `report`, with the fewest passes first.
+// Returns the contents for that file: a line "NAME PASSES" for each scenario of `report`, by name.
 std::string OrderText(const reports::GateReport& report);
 
 enum class SizeOrder {
@@ -30,6 +31,11 @@ enum class SizeOrder {
 // as new ones, come first in either order.
 std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
                            SizeOrder size_order);
+
+// Returns the shard of each scenario, from 1 to `shards`, so that their sizes add up about equally.
+// One that the file does not list counts as of average size.
+std::vector<uint32_t> ShardsOf(const std::vector<model::LoadedScenario>& scenarios,
+                               uint32_t shards);
 
 }  // namespace gate
 

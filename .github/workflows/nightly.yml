@@ -1,4 +1,4 @@
-# Runs each stage of tools/nightly on a machine of its own.
+# Runs each stage of tools/nightly on a machine of its own, and a million random walks on four.
 name: nightly
 on:
   schedule:
@@ -24,6 +24,8 @@ jobs:
       fail-fast: false
       matrix:
         stage: ${{ fromJSON(needs.list.outputs.stages) }}
+        exclude:
+          - stage: swarm  # The next job has more machines for it.
     runs-on: ubuntu-latest
     container:
       image: debian:12
@@ -40,3 +42,9 @@ jobs:
           name: schedules-${{ matrix.stage }}
           path: schedules/
           if-no-files-found: ignore
+  # About seven CPU hours, with new seeds each night.
+  swarm:
+    uses: ./.github/workflows/gate.yml
+    with:
+      name: swarm
+      flags: --swarm 1000000 --seed ${{ github.run_id }} --time-budget 4h

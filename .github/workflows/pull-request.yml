@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [quick, try-tests, other-tests, search, swarm]  # See .ci/run.
+        part: [quick, try-tests, other-tests]  # See .ci/run.
     runs-on: ubuntu-latest
     container:
       image: debian:12
@@ -24,12 +24,16 @@ jobs:
       - run: apt-get update && apt-get install --yes git ca-certificates
       - uses: actions/checkout@v4
       - run: .ci/run ${{ matrix.part }}
-      - uses: actions/upload-artifact@v4
-        if: failure()
-        with:
-          name: schedules-${{ matrix.part }}
-          path: schedules/
-          if-no-files-found: ignore
+  search:
+    uses: ./.github/workflows/gate.yml
+    with:
+      name: search
+  swarm:
+    uses: ./.github/workflows/gate.yml
+    with:
+      name: swarm
+      flags: --swarm 5000
+      shards: "[1]"
   # Only what the pull request changes; the nightly workflow covers the whole tree.
   analyze:
     if: github.event_name == 'pull_request'

@@ -103,6 +103,34 @@ class TestNightly:
         assert matrix == re.findall(r"stage_(\w+)", (TREE / "tools/nightly").read_text())
 
 
+class TestGateWorkflow:
+    """Runs the scripts of its steps on two scenarios."""
+
+    def run(self, directory, job, name, **variables):
+        step, = (one for one in load(WORKFLOWS / "gate.yml")["jobs"][job]["steps"]
+                 if one.get("id") == name)
+        return subprocess.run(
+            ["bash", "-ec", step["run"]], cwd=directory, text=True, check=False,
+            capture_output=True, env=dict(os.environ, STOPGAP_ROOT=TREE, GITHUB_ACTIONS="true",
+                                          GITHUB_STEP_SUMMARY="summary.md", **variables))
+
+    @pytest.mark.parametrize("flags, code, summary", [
+        ("", 0, "passed: every crash window is readable"),
+        ("--exchange mark,create", 1, "--blame 1a2b3c4")], ids=["passes", "fails"])
+    def test_only_the_merge_has_the_verdict(self, gate_program, directory, flags, code, summary):
+        shutil.copy(gate_program, directory / "stopgap-gate")
+        (directory / "git").write_text('#!/bin/sh\n[ $1 = rev-parse ] && echo 1a2b3c4\n')
+        (directory / "git").chmod(0o755)
+        for shard in "12":
+            done = self.run(directory, "shard", "search", SHARD=shard, SHARDS="2",
+                            FLAGS=f"schema-always migration-always --quick {flags}")
+            assert done.returncode == 0, done.stderr
+        merged = self.run(directory, "merge", "merge", PATH=f"{directory}:{os.environ['PATH']}")
+        assert merged.returncode == code, merged.stderr
+        assert summary in (directory / "summary.md").read_text()
+        assert ("::error file=lifecycle/" in merged.stdout) == (code == 1), merged.stdout
+
+
 class TestPresubmit:
     """Runs .ci/run in a tree whose commands only record their arguments."""
 
@@ -125,8 +153,11 @@ class TestPresubmit:
                 else:
                     yield command
 
-        parts = load(WORKFLOWS / "pull-request.yml")["jobs"]["test"]["strategy"]["matrix"]["part"]
-        assert sorted(one for part in parts for one in checks(part)) == sorted(set(checks()))
+        jobs = load(WORKFLOWS / "pull-request.yml")["jobs"]
+        tests = [one for part in jobs["test"]["strategy"]["matrix"]["part"] for one in checks(part)]
+        gates = [f"stopgap gate {job['with'].get('flags', '')}".strip()
+                 for job in jobs.values() if job.get("uses", "").endswith("/gate.yml")]
+        assert sorted(tests + gates) == sorted(set(checks()))
 
     def test_the_gates_part_leaves_out_only_the_tests_of_try(self, directory):
         everything, part = self.run(directory)[1], self.run(directory, "gate")[1]

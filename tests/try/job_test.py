@@ -1,4 +1,4 @@
-"""Runs the Indexed Job in docs/ci/ under the real Job controller.
+"""Runs the Indexed Jobs in docs/ci/ under the real Job controller.
 
 The API server is that of a paused replay. This test acts as the kubelet:
 it runs each Pod's command as a local process, with directories in place of the image and the
@@ -147,7 +147,7 @@ class Cluster:
         self.cleanups.callback(process.terminate)
         return process
 
-    def run_jobs(self):
+    def run_jobs(self, manifest):
         """Follows the steps at the top of the manifest, and returns the volume's directory."""
         from kubernetes import client
 
@@ -158,7 +158,7 @@ class Cluster:
         kubectl = [KUBECTL, "--kubeconfig", self.kubeconfig, "--cache-dir", self.work / "cache",
                    "--namespace", NAMESPACE]
         client.CoreV1Api().create_namespace({"metadata": {"name": NAMESPACE}})
-        subprocess.run([*kubectl, "apply", "-f", TREE / "docs/ci/job.yml"], check=True)
+        subprocess.run([*kubectl, "apply", "-f", TREE / "docs/ci" / manifest], check=True)
         assert kubelet.finish("stopgap-shards", NAMESPACE) == "Complete"
         assert sorted(kubelet.started) == ["0", "1", "1", "2", "3"]
         subprocess.run([*kubectl, "patch", "job/stopgap-merge", "--patch",
@@ -179,7 +179,7 @@ def cluster(sandbox, stopgap_program, try_program, directory, monkeypatch):
 
 
 def test_the_shards_of_try_find_what_one_campaign_finds(cluster):
-    results = cluster.run_jobs()
+    results = cluster.run_jobs("job.yml")
     verdict, merged = findings_in(results / "result.json")
     _, single = findings_in(cluster.work / "single.json")
     assert (verdict, [one[:2] for one in merged]) == ("failed", [one[:2] for one in single])
@@ -189,3 +189,20 @@ def test_the_shards_of_try_find_what_one_campaign_finds(cluster):
     assert (replay.returncode, "only shard" in replay.stdout) == (1, False)
     partial = cluster.stopgap("merge", *sorted(results.glob("shard-*.json"))[1:])
     assert (partial.returncode, partial.stderr) == (2, "stopgap: missing shards: 1/4\n")
+
+
+def test_the_shards_of_the_gate_give_the_result_of_one_run(cluster, gate_program, monkeypatch):
+    monkeypatch.setenv("STOPGAP_GATE", gate_program)
+    monkeypatch.setenv("STOPGAP_ROOT", str(TREE))
+    # A few scenarios and a planted bug stand for the whole gate. They end before a Pod is killed.
+    selection = ["schema-always", "migration-always", "schema-approved", "migration-approved",
+                 "--quick", "--exchange=mark,create"]
+    (cluster.work / "stopgap").write_text(
+        f'#!/bin/sh\n[ $1 = merge ] || {{ sleep {KILL_AFTER_S + 1}; '
+        f'set -- "$@" {" ".join(selection)}; }}\nexec "{cluster.program}" "$@"\n')
+    results = cluster.run_jobs("gate-job.yml")
+    single = subprocess.run([cluster.program, "gate", *selection, "--json", "single.json",
+                             "--schedule-dir", "single"], cwd=results, check=False)
+    assert single.returncode == 1
+    expected = (results / "single.json").read_text().replace("single/", "schedules/")
+    assert json.loads((results / "result.json").read_text()) == json.loads(expected)
