@@ -22,6 +22,7 @@
 #include "gate/documents.h"
 #include "gate/replay.h"
 #include "model/scenarios/scenario.h"
+#include "model/table/cells.h"
 
 namespace gate {
 namespace {
@@ -108,7 +109,8 @@ TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
   }
   // The rows of the page "Mutation lifecycle".
   EXPECT_THAT(ids, ElementsAre("finalizer", "claim", "epoch", "projection", "snapshot", "approval",
-                               "mark", "uid", "ttl", "outcome", "release", "retirement"));
+                               "mark", "uid", "ttl", "schema-outcome", "migration-outcome",
+                               "release", "retirement", "late-retirement"));
 }
 
 TEST(TableTest, TheCommandOfARowSavesSchedulesThatReplay) {
@@ -141,6 +143,21 @@ TEST(TableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   EXPECT_THAT(model::DeriveTable(request, SharedGraphs())->counterexamples(),
               testing::Contains(
                   HasSubstr("row mark says \"if no Job exists, recovery waits for a late create")));
+}
+
+// After an upgrade during an Apply, the outcome is unknown only if the Job has not yet ended.
+TEST(TableTest, AFilterThatHidesWritesOfItsTitleIsRefuted) {
+  using namespace model::table;
+  const std::vector<RowSpec> rows = ApplyRows(model::ConcessionsOf());
+  RowSpec filtered = rows.back();
+  filtered.matches = rows[rows.size() - 2].matches;
+  filtered.stored = {Fact::kOutcomeUnknown};
+  Recoveries graph(SharedGraphs().at("schema-component-moved"));
+  model::TableObservations observed;
+  observed.set_schema(true);
+  *observed.add_rows() = ObserveRow(filtered, rows, graph);
+  EXPECT_THAT(CounterexamplesOf(filtered, {.graphs = {&graph}, .boundaries = &rows}, {observed}),
+              testing::Contains(HasSubstr("says \"the outcome is unknown\"")));
 }
 
 TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {

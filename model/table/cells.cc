@@ -202,6 +202,43 @@ std::string StoredText(const std::vector<Fact>& asked, const std::set<Facts>& st
   return Listed(std::move(clauses), "and");
 }
 
+std::vector<uint32_t> NodesIn(const Recoveries* recoveries, const std::vector<Stop>& stops) {
+  std::vector<uint32_t> nodes;
+  for (const Stop& stop : stops) {
+    if (stop.recoveries == recoveries) nodes.push_back(stop.node);
+  }
+  return nodes;
+}
+
+// Whether the recoveries from a row's stops make its write again.
+struct Repetition {
+  bool some_recovery_repeats = false;
+  bool some_next_pass_omits = false;
+};
+
+Repetition RepetitionAfter(const std::vector<Stop>& stops, const RowSpec& spec) {
+  Repetition repetition;
+  if (!spec.says_if_repeated) return repetition;
+  std::vector<const Recoveries*> graphs;
+  for (const Stop& stop : stops) {
+    if (!absl::c_linear_search(graphs, stop.recoveries)) graphs.push_back(stop.recoveries);
+    for (const Edge& edge : NodeOf(stop.recoveries, stop.node).edges) {
+      if (edge.kind == Edge::Kind::kPass && edge.unprompted)
+        repetition.some_next_pass_omits |= absl::c_none_of(edge.writes, spec.matches);
+    }
+  }
+  for (const Recoveries* graph : graphs)
+    repetition.some_recovery_repeats |= graph->CanStore(NodesIn(graph, stops), spec.matches);
+  return repetition;
+}
+
+std::string TextOf(Repetition repetition) {
+  if (!repetition.some_recovery_repeats)
+    return "The write is stored: the next pass finds it, and does not repeat it.";
+  return repetition.some_next_pass_omits ? "The write is stored, but recovery may repeat it."
+                                         : "The write is stored, but the next pass repeats it.";
+}
+
 // Returns a verb phrase, such as "waits for the create window and records an unknown outcome".
 std::string TextOf(const Course& course, const Common& common, bool job_may_run) {
   const bool awaits_job = common.after_the_job && job_may_run;
@@ -473,14 +510,6 @@ std::vector<RecoveryText> TextsOf(const std::vector<Observed>& observed) {
   return length(apart) < length(together) ? apart : together;
 }
 
-std::vector<uint32_t> NodesIn(const Recoveries* recoveries, const std::vector<Stop>& stops) {
-  std::vector<uint32_t> nodes;
-  for (const Stop& stop : stops) {
-    if (stop.recoveries == recoveries) nodes.push_back(stop.node);
-  }
-  return nodes;
-}
-
 // A hazard of a row, and a run that has it, if any.
 struct HazardResult {
   Hazard hazard;
@@ -599,6 +628,7 @@ class RowStatements {
       : spec_(spec), next_(NextActionsOf(spec, occurrences)), hazards_(SearchHazards(spec, scope)) {
     const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
     stops_ = FactsAt(stops);
+    repetition_ = RepetitionAfter(stops, spec);
     texts_ = TextsOf(RecoveriesFrom(stops, spec, scope.simplest));
   }
 
@@ -613,6 +643,9 @@ class RowStatements {
     std::set<Facts> stops = stops_;
     for (const TableObservations::Facts& facts : row.stops()) stops.insert(FromProto(facts));
     compare(StoredText(spec_.stored, stops_), StoredText(spec_.stored, stops));
+    compare(TextOf(repetition_),
+            TextOf(Repetition{repetition_.some_recovery_repeats || row.some_recovery_repeats(),
+                              repetition_.some_next_pass_omits || row.some_next_pass_omits()}));
     for (const TableObservations::Recovery& recovery : row.recoveries()) {
       const Observed seen = FromProto(recovery);
       const std::string sentence = SentenceRefutedBy(seen);
@@ -652,6 +685,7 @@ class RowStatements {
   const NextByFamily next_;
   const std::vector<HazardResult> hazards_;
   std::set<Facts> stops_;
+  Repetition repetition_;
   std::vector<RecoveryText> texts_;
 };
 
@@ -669,6 +703,7 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   const std::vector<HazardResult> hazards = SearchHazards(spec, scope);
   const size_t leading = spec.invariant ? 1 : 0;
   AddHazards(absl::MakeSpan(hazards).first(leading), scope, row);
+  if (spec.says_if_repeated) row.add_if_stopped()->set_text(TextOf(RepetitionAfter(stops, spec)));
   const std::string stored = StoredText(spec.stored, FactsAt(stops));
   if (spec.before || !stored.empty())
     row.add_if_stopped()->set_text(
@@ -680,8 +715,9 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   return row;
 }
 
-TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec>& boundaries,
+TableObservations::Row ObserveRow(RowSpec spec, const std::vector<RowSpec>& boundaries,
                                   Recoveries& graph) {
+  if (spec.subject) spec.matches = std::bind_front(&Subject::Includes, *spec.subject);
   const RowScope scope = {.graphs = {&graph}, .hazard_graphs = {&graph}, .boundaries = &boundaries};
   const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
   TableObservations::Row row;
@@ -693,6 +729,9 @@ TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec
   }
   const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
   for (const Facts& facts : FactsAt(stops)) *row.add_stops() = ToProto(facts);
+  const Repetition repetition = RepetitionAfter(stops, spec);
+  row.set_some_recovery_repeats(repetition.some_recovery_repeats);
+  row.set_some_next_pass_omits(repetition.some_next_pass_omits);
   for (const Observed& one : RecoveriesFrom(stops, spec, /*simplest=*/false))
     *row.add_recoveries() = ToProto(one);
   for (const HazardResult& result : SearchHazards(spec, scope)) {

@@ -30,8 +30,9 @@ struct RowScope {
   ScheduleWriter schedule_of = nullptr;  // If set, the sentences get examples.
 };
 
-// Returns the stops of one graph at the writes of `spec`, and the recoveries from them.
-TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec>& boundaries,
+// Returns the stops of one graph at all writes that the title of `spec` describes, and the
+// recoveries from them.
+TableObservations::Row ObserveRow(RowSpec spec, const std::vector<RowSpec>& boundaries,
                                   Recoveries& graph);
 
 // Returns a message for each sentence of the row that the observations of other scenarios

@@ -192,6 +192,18 @@ TEST_F(CellsTest, EveryStatementOfARowIsChecked) {
   refutes("says \"the next pass adopts before anything else\"");
 }
 
+TEST_F(CellsTest, ADerivedRowSaysWhetherItsWriteIsRepeated) {
+  spec_.says_if_repeated = true;
+  Pass(1, 2, "adopts");
+  EXPECT_THAT(Cell(), testing::StartsWith("The write is stored: the next pass finds it"));
+  const Graph table = graph_;
+  Pass(2, 7, "marks again").writes[0].writes = Write::kDispatchMark;
+  EXPECT_THAT(Cell(), testing::StartsWith("The write is stored, but recovery may repeat it."));
+  EXPECT_THAT(Counterexamples(table), testing::ElementsAre(testing::HasSubstr("may repeat")));
+  graph_.nodes[1].edges[0].writes[0].writes = Write::kDispatchMark;
+  EXPECT_THAT(Cell(), testing::StartsWith("The write is stored, but the next pass repeats it."));
+}
+
 TEST_F(CellsTest, AStoredFactMustHoldAtEveryStop) {
   spec_.stored = {Fact::kMarked};
   Pass(1, 7, "adopts");

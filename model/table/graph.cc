@@ -59,6 +59,7 @@ std::vector<StoredWrite> StoredWritesOf(const PassRecord& record,
     write.action = ActionOf(sent);
     // An earlier execution of the step has the hazards of the writes that the two share.
     if (sent.position.fresh) write.hazards = HazardsOf(sent);
+    write.facts = FactsBefore(sent);
     write.stages_release = StagesRelease(sent);
     write.after_fault = sent.trace.faulted;
     write.claim = ClaimKindAt(*sent.world_before, *sent.world_after, sent.trace.resource);

@@ -39,6 +39,7 @@ struct StoredWrite {
   WriteSet writes;
   Action action;
   uint32_t hazards = 0;  // See HazardsOf().
+  Facts facts;           // See FactsBefore().
   bool stages_release = false;
   bool after_fault = false;  // This request or an earlier one of the pass met a fault.
   // The claim that the write serves. A finalizer serves the claim that its pass goes on to write.

@@ -60,9 +60,9 @@ class GraphArchive {
   }
 
   void CopyOne(StoredWrite& write) {
-    auto& [writes, action, hazards, stages_release, after_fault, claim, opens, before, after] =
-        write;
-    Copy(writes, action, hazards, stages_release, after_fault, claim, opens, before, after);
+    auto& [writes, action, hazards, facts, stages_release, after_fault, claim, opens, before,
+           after] = write;
+    Copy(writes, action, hazards, facts, stages_release, after_fault, claim, opens, before, after);
   }
 
   void CopyOne(Edge& edge) {

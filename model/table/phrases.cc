@@ -18,6 +18,9 @@ namespace {
 
 namespace api = lifecycle::api;
 
+constexpr char kStoresTheSnapshot[] = "stores the snapshot";
+constexpr char kDiscardsTheSnapshot[] = "discards the snapshot";
+
 struct FactPhrases {
   absl::string_view yes, no;
 };
@@ -368,6 +371,14 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   return facts;
 }
 
+Facts FactsBefore(const SentWrite& sent) {
+  const ResourceView view = ViewIn(*sent.world_before, sent.trace.resource);
+  Facts facts;
+  facts.Set(Fact::kMarked, HasApplyClaim(view) && view.claim->dispatch_started());
+  facts.Set(Fact::kProofPending, view.proof != nullptr);
+  return facts;
+}
+
 std::string DeadlineOf(const sim::World& world, const api::Key& resource) {
   const ResourceView view = ViewIn(world, resource);
   if (view.key == nullptr) return "";
@@ -422,8 +433,8 @@ Action ActionOf(const SentWrite& sent) {
   if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
   if (writes == kDispatchMark) return {kRoutine, "sets `dispatchStarted`"};
   if (writes == kLeaseEpochRecorded) return {kNotable, "records the epoch"};
-  if (writes == kSnapshotStored) return {kRoutine, "stores the snapshot"};
-  if (writes == kSnapshotDropped) return {kNotable, "discards the snapshot"};
+  if (writes == kSnapshotStored) return {kRoutine, kStoresTheSnapshot};
+  if (writes == kSnapshotDropped) return {kNotable, kDiscardsTheSnapshot};
   if (writes == kPlanProjected) return {kRoutine, "writes a missing projection"};
   if (writes == kReleaseCleared) return {kDecisive, "clears `pendingLockRelease`"};
   if (any_of(WriteSet(kLeaseLossRecorded) | kProofLeaseLost | kMarkWithdrawn | kRecordRestored))
@@ -435,6 +446,12 @@ Action ActionOf(const SentWrite& sent) {
       any_of(WriteSet(kJobCreated) | kLeaseReleased | kReadingRetried | kRunAcknowledged |
              kSchemaBindingRotated | kMigrationBindingRotated | kFailureShown);
   return {decides ? kDecisive : kRoutine, phrase, writes.Has(kApplyUnknown)};
+}
+
+Action AsSequelOf(const std::vector<Action>& earlier, const Action& action) {
+  const bool has_discarded = !earlier.empty() && earlier.back().phrase == kDiscardsTheSnapshot;
+  if (!has_discarded || action.phrase != kStoresTheSnapshot) return action;
+  return {Action::Role::kNotable, "takes a new one"};
 }
 
 absl::string_view SentenceOf(Hazard hazard, bool occurs) {

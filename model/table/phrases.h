@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/kind.h"
@@ -106,6 +107,9 @@ class Facts {
 // Returns the facts about `resource`, except kTemplateChanged, which compares two states.
 Facts FactsOf(const sim::World& world, const lifecycle::api::Key& resource);
 
+// Returns those facts just before a write on which the title of a row can depend.
+Facts FactsBefore(const SentWrite& sent);
+
 // Returns the name of the deadline that `resource` waits for, such as "`observeAfter`", or "" if it
 // has none or its time has come.
 std::string DeadlineOf(const sim::World& world, const lifecycle::api::Key& resource);
@@ -129,6 +133,9 @@ struct Action {
 
 // Requires `sent.stored`.
 Action ActionOf(const SentWrite& sent);
+
+// Returns `action` as a notable one if it completes one of the `earlier` actions of a recovery.
+Action AsSequelOf(const std::vector<Action>& earlier, const Action& action);
 
 // Something that a reader of a row wants ruled out.
 enum class Hazard : uint8_t {

@@ -81,7 +81,7 @@ struct Progress {
 // Applies the writes of `edge` up to the first decisive one, and returns whether there is one.
 bool Advance(const Graph& graph, const Edge& edge, Progress& progress) {
   for (const StoredWrite& write : edge.writes) {
-    const Action& action = write.action;
+    const Action action = AsSequelOf(progress.actions, write.action);
     if (action.role != Action::Role::kUnnamed && !progress.begins) progress.begins = action;
     if (action.role == Action::Role::kDecisive) {
       progress.actions.push_back(action);
@@ -235,6 +235,17 @@ std::set<std::string> Recoveries::NeededUserActions(const std::vector<uint32_t>&
     }
   }
   return acts;
+}
+
+bool Recoveries::CanStore(const std::vector<uint32_t>& starts,
+                          absl::FunctionRef<bool(const StoredWrite&)> matches) const {
+  bool stores = false;
+  Reachable(graph_, starts, [&](const Edge& edge) {
+    if (!edge.unprompted || edge.disturbance != Disturbance::kNone) return false;
+    stores |= absl::c_any_of(edge.writes, matches);
+    return !stores;
+  });
+  return stores;
 }
 
 std::optional<Trail> Recoveries::FindHazard(const std::vector<uint32_t>& starts,

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "model/table/graph.h"
 
 namespace model::table {
@@ -82,6 +83,11 @@ class Recoveries {
   // Returns the names of the user actions on offer wherever unprompted steps from `starts` can no
   // longer end the scenario.
   std::set<std::string> NeededUserActions(const std::vector<uint32_t>& starts) const;
+
+  // Returns whether unprompted steps from `starts` can store a write that `matches`, before a
+  // second Apply.
+  bool CanStore(const std::vector<uint32_t>& starts,
+                absl::FunctionRef<bool(const StoredWrite&)> matches) const;
 
   // Returns a run from one of `starts` whose last step has `hazard`, or nullopt if there is none.
   // It may contain any explored fault and stop. It ends at a second Apply, unless the hazard is the

@@ -1,15 +1,10 @@
 #include "model/table/rows.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace model::table {
 namespace {
-
-std::function<bool(const StoredWrite&)> OfApply(WriteSet writes) {
-  return [writes](const StoredWrite& write) {
-    return write.claim == ClaimKind::kChange && write.writes.HasAnyOf(writes);
-  };
-}
 
 // Returns all but those that the table cannot describe.
 Disturbances AnyDisturbance() {
@@ -22,100 +17,115 @@ Disturbances AnyDisturbance() {
   return all;
 }
 
+const char* FamiliesOf(const WriteInfo& info) {
+  if (info.schema && info.migration) return "schemas and migrations";
+  return info.schema ? "schemas" : "migrations";
+}
+
 std::vector<std::string> BothFamilies(absl::string_view name) {
   return {absl::StrCat("schema-", name), absl::StrCat("migration-", name)};
 }
 
 }  // namespace
 
+bool Subject::Includes(const StoredWrite& write) const {
+  if (any_release) return write.stages_release;
+  if (absl::c_none_of(writes, [&](Write one) { return write.writes.Has(one); })) return false;
+  return written_while ? write.facts.Has(*written_while) : write.claim == ClaimKind::kChange;
+}
+
 std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
   using enum Fact;
   using enum Disturbance;
-  return {
+  const auto retirement = [&](const char* side, Fact fact) {
+    return absl::StrCat(
+        "A schema's new execution binding and any ",
+        concessions.has_retirement_record ? "`pendingBindingRetirement`" : "retirement record",
+        ", ", side, " the outcome patch (while ", PhraseOf(Literal{fact}), ")");
+  };
+  std::vector<RowSpec> rows = {
       {.id = "finalizer",
        .title = "The finalizer",
-       .matches = OfApply(Write::kFinalizerAdded),
+       .subject = Subject{{Write::kFinalizerAdded}},
        .stored = {kFinalizer, kClaim}},
       {.id = "claim",
        .title = "`activeOperation`, with the Job's name",
-       .matches = OfApply(Write::kClaimWritten),
+       .subject = Subject{{Write::kClaimWritten}},
        .stored = {kSqlMayHaveStarted}},
       {.id = "epoch",
        .title = "`leaseEpoch`, after the Lease was taken, or taken again after its loss",
-       .matches = OfApply(WriteSet(Write::kLeaseEpochRecorded) | Write::kLeaseLossRecorded),
+       .subject = Subject{{Write::kLeaseEpochRecorded, Write::kLeaseLossRecorded}},
        .before = true,
        .covers = {kDeletedLease},
        .stored = {kLeaseHeld, kEpochRecorded},
        .scenarios = BothFamilies("lease-deleted")},
       {.id = "projection",
        .title = "A schema plan's projection ConfigMaps",
-       .matches = OfApply(Write::kPlanProjected),
+       .subject = Subject{{Write::kPlanProjected}},
        .stored = {kJobExists},
        .anywhere = {Hazard::kOtherProjection},
        .scenarios = {"schema-chunks"},
        .hazard_scenarios = {"schema-projection-occupied"}},
       {.id = "snapshot",
        .title = "`admissionSnapshot`",
-       .matches = OfApply(Write::kSnapshotStored),
+       .subject = Subject{{Write::kSnapshotStored}},
        .covers = {kNewTemplate},
        .stored = {kJobExists},
        .afterwards = {Hazard::kOtherTemplate},
        .scenarios = BothFamilies("rebuilt")},
       {.id = "approval",
        .title = "The approval's `Consumed` condition",
-       .matches = OfApply(Write::kApprovalSpent),
+       .subject = Subject{{Write::kApprovalSpent}},
        .covers = {kEditedSpec},
        .stored = {kApprovalSpent, kSqlMayHaveStarted},
        .anywhere = {Hazard::kApprovalReused},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
-       .matches = OfApply(Write::kDispatchMark),
+       .subject = Subject{{Write::kDispatchMark}},
        .covers = {kDeletedJob},
        .stored = {kSqlMayHaveStarted, kApprovalSpent},
        .afterwards = {Hazard::kCreate}},
       {.id = "uid",
        .title = "`jobUID`",
-       .matches = OfApply(WriteSet(Write::kJobRecorded) | Write::kJobAdopted),
+       .subject = Subject{{Write::kJobRecorded, Write::kJobAdopted}},
        .before = true,
        .covers = {kAnnotatedJob},
        .stored = {kJobExists, kUidRecorded},
        .scenarios = BothFamilies("job-annotated")},
       {.id = "ttl",
        .title = "The Job's cleanup TTL",
-       .matches = OfApply(Write::kJobCleanupSet),
+       .subject = Subject{{Write::kJobCleanupSet}},
        .covers = {kKilledPod, kDelay, kDeletedJob},
        .stored = {kJobFinished, kClaim},
        .afterwards = {Hazard::kSuccessExpires},
        .scenarios = {"schema-late", "migration-late", "schema-pod-killed", "migration-pod-killed",
                      "schema-collected-in-parts", "migration-collected-in-parts"}},
-      {.id = "outcome",
-       .title = "The outcome patch",
-       .matches =
-           OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
+      {.id = "schema-outcome",
+       .title = "A schema's outcome patch",
+       .subject = Subject{{Write::kApplySucceeded, Write::kApplyUnknown}},
        .covers = {kKilledPod},
-       .names_user_actions = true,
        .stored = {kProofPending},
        .invariant = Hazard::kBothOrNeither,
-       .scenarios = {"schema-pod-killed", "migration-unattended"}},
+       .scenarios = {"schema-pod-killed"}},
+      {.id = "migration-outcome",
+       .title = "A migration's outcome patch",
+       .subject = Subject{{Write::kRunAccounted}},
+       .covers = {kKilledPod},
+       .names_user_actions = true,
+       .invariant = Hazard::kBothOrNeither,
+       .scenarios = {"migration-unattended"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
-       .matches = [](const StoredWrite& write) { return write.stages_release; },
+       .subject = Subject{.any_release = true},
        .until = Write::kReleaseCleared,
        .covers = {kNewBinding},
        .anywhere = {Hazard::kReleaseForgotten},
        .scenarios = {"schema-upgraded-job-deleted", "migration-upgraded"}},
       {.id = "retirement",
-       .title = absl::StrCat(concessions.has_retirement_record
-                                 ? "A schema's `pendingBindingRetirement`"
-                                 : "A schema's retirement record, a condition's reason",
-                             ", when the execution binding changes after `dispatchStarted`"),
-       // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
-       .matches =
-           [](const StoredWrite& write) {
-             return write.claim == ClaimKind::kChange && !write.stages_release &&
-                    write.writes.Has(Write::kSchemaBindingRotated);
-           },
+       .title = retirement("instead of", kMarked),
+       .subject =
+           Subject{.writes = {Write::kSchemaBindingRotated}, .written_while = Literal{kMarked}},
        .covers = {kNewBinding, kDeletedJob},
        .needs_a_fault = true,
        .stored = {kClaim, kOutcomeUnknown, kProofPending},
@@ -123,7 +133,17 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
                     Hazard::kWorkDuringRetirement},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
        .hazard_scenarios = {"schema-rolled-back"}},
+      {.id = "late-retirement",
+       .title = retirement("after", kProofPending),
+       .subject = Subject{.writes = {Write::kSchemaBindingRotated},
+                          .written_while = Literal{kProofPending}},
+       .covers = {kNewBinding},
+       .needs_a_fault = true,
+       .stored = {kProofPending},
+       .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"}},
   };
+  for (RowSpec& row : rows) row.matches = std::bind_front(&Subject::Includes, *row.subject);
+  return rows;
 }
 
 std::vector<RowSpec> DerivedRows() {
@@ -131,13 +151,15 @@ std::vector<RowSpec> DerivedRows() {
   for (const Write write : AllWrites()) {
     const WriteInfo& info = InfoOf(write);
     if (!info.derives_row) continue;
-    rows.push_back({.id = std::string(info.name),
-                    .title = absl::StrCat("`", info.name, "`: ", info.title),
-                    .matches =
-                        [write](const StoredWrite& one) {
-                          return one.claim != ClaimKind::kReading && one.writes.Has(write);
-                        },
-                    .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}});
+    rows.push_back(
+        {.id = std::string(info.name),
+         .title = absl::StrCat("`", info.name, "`: ", info.title, ", for ", FamiliesOf(info)),
+         .matches =
+             [write](const StoredWrite& one) {
+               return one.claim != ClaimKind::kReading && one.writes.Has(write);
+             },
+         .says_if_repeated = true,
+         .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}});
   }
   return rows;
 }

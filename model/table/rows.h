@@ -16,10 +16,24 @@
 
 namespace model::table {
 
+// The writes that the title of a row describes, under the table's stated conditions. It is data and
+// not a function, so that it cannot hide a case.
+struct Subject {
+  std::vector<Write> writes = {};
+  bool any_release = false;  // Instead of `writes`: every write that sets `pendingLockRelease`.
+  // The state just before the write, which the title must name. Without it, the write must serve
+  // the claim of an Apply.
+  std::optional<Literal> written_while = {};
+
+  bool Includes(const StoredWrite& write) const;
+};
+
 struct RowSpec {
   std::string id;
   std::string title;  // The first column.
-  std::function<bool(const StoredWrite&)> matches;
+  // If set, the row is checked against these writes, whichever it has been derived from.
+  std::optional<Subject> subject = {};
+  std::function<bool(const StoredWrite&)> matches = {};  // The writes from which it is derived.
   // Describe the stop before the write. Otherwise the row describes those from just after it to the
   // next write that has a row.
   bool before = false;
@@ -28,6 +42,7 @@ struct RowSpec {
   // No run without faults makes the write, so the second column describes all that the row covers.
   bool needs_a_fault = false;
   bool names_user_actions = false;       // Say so if a migration may need a user.
+  bool says_if_repeated = false;         // Say whether recovery finds the write or repeats it.
   std::vector<Fact> stored = {};         // Stated if they are the same at all of those stops.
   std::optional<Hazard> invariant = {};  // Like `anywhere`, but it opens the cell.
   // Looked for in every run that continues from the stops, and in every run, respectively.

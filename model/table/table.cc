@@ -118,12 +118,14 @@ bool MeetsTheConditions(const Scenario& scenario) {
 // Returns the conditions under which the sentences of the table of an Apply hold.
 std::vector<std::string> ApplyConditions() {
   return {"The table describes the first Apply of a release, for one resource under one manager.",
+          "Unless a title says otherwise, a row is about the Apply's own claim and Job. Operations "
+          "that only read make some of the same writes.",
           "The Lease is free at first. If an earlier run has left it to expire, a claim waits for "
           "that, and may expire itself.",
           "The second column describes a run in which nothing fails.",
           "The process may stay down for any length of time. Recovery then meets no fault.",
           "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "
-          "deletion, are covered only where a row lists them.",
+          "deletion, are covered only where the list below names them.",
           "\"Never\" and \"always\" hold under any fault except a restore from a backup."};
 }
 

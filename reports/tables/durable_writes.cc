@@ -49,18 +49,27 @@ using Clause = std::pair<std::string, std::string>;
 // An exception of so many rows is printed once.
 constexpr size_t kSharingRowsMin = 3;
 
-// Returns the exceptions that many rows have, each with the ids of those rows.
-std::map<Clause, std::vector<std::string>> SharedClauses(const WriteTable::Section& section) {
-  std::map<Clause, std::vector<std::string>> rows;
-  for (const WriteTable::Row& row : section.rows()) {
-    for (const WriteTable::Sentence& sentence : row.if_stopped()) {
+// Returns the exceptions that many rows have, each with the indexes of those rows.
+std::map<Clause, std::vector<int>> SharedClauses(const WriteTable::Section& section) {
+  std::map<Clause, std::vector<int>> rows;
+  for (int at = 0; at < section.rows_size(); ++at) {
+    for (const WriteTable::Sentence& sentence : section.rows(at).if_stopped()) {
       if (sentence.exception().otherwise()) continue;  // It depends on the sentences before it.
       for (const std::string& condition : sentence.exception().any_of())
-        rows[{condition, sentence.exception().recovery()}].push_back(row.id());
+        rows[{condition, sentence.exception().recovery()}].push_back(at);
     }
   }
   std::erase_if(rows, [](const auto& one) { return one.second.size() < kSharingRowsMin; });
   return rows;
+}
+
+// Names the rows with these ascending indexes by their titles.
+std::string RowTitles(const WriteTable::Section& section, const std::vector<int>& rows) {
+  std::vector<std::string> titles;
+  for (const int at : rows) titles.push_back(absl::StrCat("\"", section.rows(at).write(), "\""));
+  const bool are_adjacent = rows.back() - rows.front() + 1 == std::ssize(rows);
+  return are_adjacent ? absl::StrCat("from ", titles.front(), " to ", titles.back())
+                      : absl::StrJoin(titles, ", ");
 }
 
 // Returns the rows of `section` without the exceptions that many share, which become its first
@@ -92,8 +101,8 @@ WriteTable::Section WithSharedClausesBelow(const WriteTable::Section& section) {
   shorter.clear_conditions();
   for (const auto& [clause, rows] : shared) {
     shorter.add_conditions(absl::StrCat("If ", clause.first, ", ", clause.second,
-                                        ". This takes precedence in the rows `",
-                                        absl::StrJoin(rows, "`, `"), "`."));
+                                        ". This takes precedence in the rows ",
+                                        RowTitles(section, rows), "."));
   }
   shorter.mutable_conditions()->MergeFrom(section.conditions());
   return shorter;
@@ -157,16 +166,20 @@ std::string MarkdownApplyRows(const WriteTable::Section& section) {
   return text;
 }
 
-// Lists the ids of the rows in order, and the further events that each covers.
+// Lists the further events that the rows cover.
 std::string MarkdownRowNotes(const WriteTable::Section& section) {
-  std::string text = "The rows, in order:\n\n";
-  for (int at = 0; at < section.rows_size(); ++at) {
-    const WriteTable::Row& row = section.rows(at);
-    absl::StrAppend(&text, at + 1, ". `", row.id(), "`",
-                    row.covers().empty() ? "" : " also covers ", absl::StrJoin(row.covers(), ", "),
-                    "\n");
+  std::string text = "These rows also cover other events:\n\n";
+  for (const WriteTable::Row& row : section.rows()) {
+    if (row.covers().empty()) continue;
+    absl::StrAppend(&text, "- ", row.write(), ": ", absl::StrJoin(row.covers(), ", "), "\n");
   }
   return text;
+}
+
+std::string RowIdsText(const WriteTable::Section& section) {
+  return absl::StrJoin(section.rows(), ", ", [](std::string* text, const WriteTable::Row& row) {
+    absl::StrAppend(text, "`", row.id(), "`");
+  });
 }
 
 std::string Escaped(absl::string_view text) {
@@ -283,12 +296,13 @@ openRow();
 
 std::string ApplyTableMarkdown(const WriteTable& table) {
   const WriteTable::Section section = WithSharedClausesBelow(table.sections(0));
-  return absl::StrCat(
-      "# ", TitleOfTable(table), "\n\n",
-      table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
-      MarkdownApplyRows(section), "\n", MarkdownConditions(section), "\n",
-      MarkdownRowNotes(section), "\n`", ExampleCommand(table, "ROW"),
-      "` replays the cases of a row. `--all` adds the other writes and the assumptions.\n");
+  return absl::StrCat("# ", TitleOfTable(table), "\n\n",
+                      table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
+                      MarkdownApplyRows(section), "\n", MarkdownConditions(section), "\n",
+                      MarkdownRowNotes(section), "\n`", ExampleCommand(table, "ROW"),
+                      "` replays the cases of a row. From top to bottom, ROW is ",
+                      RowIdsText(section),
+                      ".\n`--all` adds the other writes and the assumptions.\n");
 }
 
 std::string FurtherTablesMarkdown(const WriteTable& table, FurtherTablesOptions options) {

@@ -59,13 +59,13 @@ TEST(DurableWritesTest, AnExceptionOfManyRowsAndTheirNotesAreBelowTheTable) {
                           exception { any_of: "new" recovery: "it waits" otherwise: true } } }
       })",
                                                             &table));
-  EXPECT_THAT(
-      ApplyTableMarkdown(table),
-      testing::HasSubstr("| A |  |  |\n"
-                         "| B |  | If edited, it drops. |\n"
-                         "| C |  | If new, it waits. |\n\n"
-                         "- If late, it drops. This takes precedence in the rows `a`, `b`, `c`.\n\n"
-                         "The rows, in order:\n\n1. `a` also covers an upgrade\n2. `b`\n"));
+  EXPECT_THAT(ApplyTableMarkdown(table),
+              testing::HasSubstr(
+                  "| A |  |  |\n"
+                  "| B |  | If edited, it drops. |\n"
+                  "| C |  | If new, it waits. |\n\n"
+                  "- If late, it drops. This takes precedence in the rows from \"A\" to \"C\".\n\n"
+                  "These rows also cover other events:\n\n- A: an upgrade\n\n"));
 }
 
 TEST(DurableWritesTest, HtmlEscapesTheExamples) {

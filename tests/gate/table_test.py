@@ -13,7 +13,7 @@ from support import TREE
 PAGE = (TREE / "docs/gate/durable-writes.md").read_text()
 # The rows of the page "Mutation lifecycle".
 ROWS = ["finalizer", "claim", "epoch", "projection", "snapshot", "approval", "mark", "uid", "ttl",
-        "outcome", "release", "retirement"]
+        "schema-outcome", "migration-outcome", "release", "retirement", "late-retirement"]
 
 
 def cell(row):
@@ -30,7 +30,7 @@ def test_the_readme_quotes_the_table():
 def test_an_unknown_row_is_refused_before_any_scenario_is_loaded(gate):
     error = gate.report(2, "table --example nope", root=gate.directory)
     assert 'no row "nope"' in error
-    assert set(ROWS) <= set(re.findall(r"\w+", error))
+    assert set(ROWS) <= set(re.findall(r"[\w-]+", error))
 
 
 def test_explain_knows_the_fields_that_the_table_names(gate):

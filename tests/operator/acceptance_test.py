@@ -173,4 +173,6 @@ def test_each_invariant_holds_for_the_operator_and_can_fail(steps):
 
 def test_every_row_of_the_table_has_a_workload():
     table = (TREE / "docs/gate/durable-writes.md").read_text()
-    assert re.findall(r"^\d+\. `(\w+)`", table, re.MULTILINE) == list(example.ROWS)
+    # Rows such as schema-outcome and migration-outcome are about the same write.
+    writes = re.findall(r"(\w+)`", re.search("ROW is .*", table)[0])
+    assert list(dict.fromkeys(writes)) == list(example.ROWS)
