@@ -94,11 +94,13 @@ OPTIONS = {
         "-O0",
         "-U_FORTIFY_SOURCE",
         "-g",
-        "-femit-class-debug-always",
         # Otherwise gdb stops in a function before its arguments are stored.
         "-fno-omit-frame-pointer",
         "-fno-stack-protector",
-    ],
+    ] + select({
+        "//tools/build_defs:clang": ["-fstandalone-debug"],
+        "//conditions:default": ["-femit-class-debug-always"],
+    }),
     # Its libraries for flags and YAML throw.
     "lifecycle_operator": [],
     # Compiles as fast as -O0, and a third faster than -O1.
