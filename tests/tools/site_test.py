@@ -14,6 +14,7 @@ def site(module_directory, stopgap_program, gate_program, try_program, sandbox):
     with pytest.MonkeyPatch.context() as patch:
         for name, value in (("ROOT", TREE), ("GATE", gate_program), ("TRY", try_program)):
             patch.setenv(f"STOPGAP_{name}", str(value))
+        patch.setenv("GITHUB_ACTIONS", "true")
         assert build_site.build(TREE, module_directory, stopgap_program) == []
     return module_directory / "site"
 
@@ -23,6 +24,8 @@ def site(module_directory, stopgap_program, gate_program, try_program, sandbox):
 def test_the_site_has_reports_diagrams_and_a_search(site, chromium):
     assert "an SQL statement that had already been" in (site / "gate-report.html").read_text()
     assert "was run more than once" in (site / "try-report.html").read_text()
+    assert "./stopgap replay" in (site / "try-report.html").read_text()
+    assert "::error" not in (site / "example-reports.html").read_text()
 
     def count(selector):
         return len(chromium.find_elements("css selector", selector))

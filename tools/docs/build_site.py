@@ -96,11 +96,16 @@ def run(command, expected_code=0, **options):
 
 def write_reports(stopgap, sources):
     page = "# Example reports\n\nThese commands ran while this site was built. Each finds a bug.\n"
+    # On GitHub, each bug would also be printed as an annotation.
+    environment = {name: value for name, value in os.environ.items() if name != "GITHUB_ACTIONS"}
     for title, file, arguments in REPORTS:
+        command = f"./stopgap {arguments} --html {file}"
         with tempfile.TemporaryDirectory() as directory:
-            output = run([stopgap, *arguments.split(), "--html", file], 1, cwd=directory)
+            # A report repeats the path by which the program was called.
+            pathlib.Path(directory, "stopgap").symlink_to(stopgap)
+            output = run(command.split(), 1, cwd=directory, env=environment)
             shutil.copyfile(pathlib.Path(directory, file), sources / file)
-        session = f"$ ./stopgap {arguments} --html {file}\n" + output.replace(stopgap, "./stopgap")
+        session = f"$ {command}\n{output}"
         page += (f"\n## {title}\n\n**[Open the HTML report]({file})**, which this command wrote:"
                  f"\n\n{textwrap.indent(session, '    ')}")
     (sources / "example-reports.md").write_text(page, "utf-8")
