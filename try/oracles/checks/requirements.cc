@@ -254,7 +254,7 @@ Differences WorkSucceeds(const Checkpoint& at, const Failure& run) {
     const bool has_job = !pod->owners.empty() && pod->owners[0]->kind == "Job";
     differences.push_back({.kind = kLostWork,
                            .object = has_job ? pod->owners[0]->family : pod->family,
-                           .found = "it succeeds only in the reference run"});
+                           .found = "it is neither retried nor reported as Failed"});
   }
   return differences;
 }
@@ -272,9 +272,8 @@ Differences WithExceptions(Differences differences, const Failure& run) {
       one.when.insert(Qualifier::kReportedFailure);
     } else if (needs_work && !report.new_status.empty()) {
       one.when.insert(Qualifier::kNewStatus);
-      one.found =
-          OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",
-                               absl::StrJoin(report.new_status, ", ")));
+      one.found = OneLine(absl::StrCat(one.found, "; the condition Failed would pass, but the ",
+                                       "status only has ", absl::StrJoin(report.new_status, ", ")));
     }
     // A stub's files outlast its Pods, so a check of their data still counts.
     if (run.impact.loses_all_copies() && (runs_containers || one.kind == kRepeated))
