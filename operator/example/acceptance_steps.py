@@ -230,6 +230,7 @@ def main():
     with subprocess.Popen(sys.argv[3:]) as manager:
         try:
             take_steps(seen)
+            time.sleep(310)  # Until the Jobs' TTL has passed. Their deletion needs the webhook.
             manager.send_signal(signal.SIGSTOP)
             violate_invariants()
         except (subprocess.CalledProcessError, KeyError):
