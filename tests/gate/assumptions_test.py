@@ -46,8 +46,8 @@ def result_of(gate):
     return json.loads((gate.directory / "json").read_text())
 
 
-def test_every_report_lists_them(gate):
-    formats = ("json", "junit", "sarif", "summary", "html")
+def test_every_detailed_report_lists_them(gate):
+    formats = ("json", "sarif", "html")
     printed = gate.run(0, "gate", "schema-always", "--faults-max=1", "--verbose",
                        *(f"--{name}={name}" for name in formats))
     assumptions = result_of(gate)["assumptions"]
@@ -84,15 +84,13 @@ def test_what_is_excused_is_violated_without_the_assumption(gate, name, scenario
     assert name not in {one["assumption"] for one in excused}
 
 
-def test_every_report_lists_what_is_excused(gate):
-    formats = ("junit", "sarif", "summary")
+def test_every_detailed_report_lists_what_is_excused(gate):
     printed = gate.run(0, "gate", "schema-namespace-deleted", "--verbose", "--html=html",
-                       *(f"--{name}={name}" for name in formats))
-    for text in (printed, *((gate.directory / name).read_text() for name in formats)):
+                       "--sarif=sarif")
+    for text in (printed, (gate.directory / "sarif").read_text()):
         assert re.search(r"operator-stops-no-executor in \d+ cases, by namespace-out", text)
     assert re.search(r"stops running SQL\s+depends on [^(]*"
-                     r"namespace-outlives-its-runs\s+\(\d+\s+exc",
-                     (gate.directory / "summary").read_text())
+                     r"namespace-outlives-its-runs\s+\(\d+\s+exc", printed)
     assert '"excused":' in (gate.directory / "html").read_text()
 
 

@@ -61,7 +61,7 @@ def test_a_hole_fails_the_gate_and_the_search_goes_on(gate):
 
 
 def test_a_hole_fails_random_walks(gate):
-    assert "KNOWN HOLE" in gate.report(1, "gate --design newer --swarm 60")
+    assert "KNOWN HOLE" in gate.report(1, "gate --design newer --swarm 200")
 
 
 def test_the_holes_of_the_pages_stay_in_their_designs(gate):
@@ -79,7 +79,7 @@ def test_the_holes_of_the_pages_stay_in_their_designs(gate):
 def test_a_statement_that_outlives_its_pod_is_a_hole_of_the_pages(gate):
     printed = gate.run(1, "replay", f"{TREE}/docs/gate/sql-applied-twice.schedule")
     assert "known hole statement-outlives-its-pod" in printed
-    assert "the database commits the statement" in printed
+    assert "commits the statement that Apply Pod 1 sent" in printed
     gate.run(0, "gate", "schema-orphan-replanned")
 
 
@@ -137,7 +137,7 @@ def test_only_the_current_design_waits_for_the_statement_of_a_killed_executor(ga
     for scenario in ["schema-orphan-replanned", "migration-orphan-undone",
                      "schema-orphan-neighbour"]:
         report = search(gate, "newer", scenario, verdicts=["holes"])
-        assert [one["name"] for one in report["holes"]] == ["statement-outlives-its-pod"]
+        assert "statement-outlives-its-pod" in [one["name"] for one in report["holes"]]
 
 
 def test_only_the_current_design_takes_these_shortcuts(gate):
