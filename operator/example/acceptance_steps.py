@@ -230,7 +230,6 @@ def main():
     with subprocess.Popen(sys.argv[3:]) as manager:
         try:
             take_steps(seen)
-            time.sleep(310)  # Until the Jobs' TTL has passed. Their deletion needs the webhook.
             manager.send_signal(signal.SIGSTOP)
             violate_invariants()
         except (subprocess.CalledProcessError, KeyError):

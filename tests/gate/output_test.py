@@ -249,12 +249,12 @@ def test_a_violation_suggests_blame_only_after_a_change_to_the_lifecycle(gate):
     assert re.search(r"  blame +\S+ replay \S+/1.schedule --blame 1a2b3c4\n", printed), printed
 
 
-def test_a_hang_names_the_resource_and_where_it_is_stuck(gate):
-    stuck = "migration/a never recovers: it stays in phase "
+def test_a_hang_names_the_resource_and_what_it_repeats(gate):
+    stuck = "migration/a never recovers: Resolve, Verify and History repeat for ever"
     printed = gate.report(1, "gate --design older --faults-max 1 migration-elsewhere-killed")
     assert f"VIOLATION 1  {stuck}" in printed
     assert re.search("VIOLATED +once faults stop", printed)
-    assert stuck in gate.report(1, "replay schedules/latest/1.schedule")
+    assert stuck in " ".join(gate.report(1, "replay schedules/latest/1.schedule").split())
 
 
 def test_a_replay_shows_warnings_and_the_end_state(gate):

@@ -30,6 +30,8 @@ def ask(sandbox, request, awaited, writes):
         assert "failed" not in response, response
         if "write" in response:
             writes.append(response["write"])
+        if "question" in response:  # Whether to wait for further progress.
+            print(json.dumps({"answer": {"has_work_left": False}}), file=sandbox.stdin, flush=True)
         if awaited in response:
             return response[awaited]
     raise AssertionError("the sandbox exited")
