@@ -46,6 +46,7 @@ var gaps = []struct {
 	{"Endpoints", "mirroring", needsMirroring},
 	{"Node", "spec.taints", sets("spec", "taints")},
 	{"Pod", "on a missing Node", hasMissingNode},
+	{"Pod", "change in place that restarts a stub or a real container", isLeftUnchanged},
 	{"Service", "topology-mode", sets("metadata", "annotations", "service.kubernetes.io/topology-mode")},
 }
 
@@ -57,6 +58,13 @@ func sets(path ...string) usage {
 func hasMissingNode(w *state, pod *object) bool {
 	node := text(pod.spec, "nodeName")
 	return node != "" && w.find(nodeKind, "", node) == nil
+}
+
+// isLeftUnchanged holds for a Pod whose programs run on although its spec demands their restart.
+func isLeftUnchanged(w *state, pod *object) bool {
+	return ready(pod) && !pod.deleting && slices.ContainsFunc(list(pod.spec, "containers"), func(container any) bool {
+		return mustRestart(w, pod, container)
+	})
 }
 
 // needsMirroring holds for Endpoints that a client maintains. A real cluster copies them to EndpointSlices.

@@ -52,6 +52,12 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 			want:    "Pod on a missing Node",
 		},
 		{
+			apiVersion: "v1", kind: "Pod",
+			content: `spec: {containers: [{name: a, image: new}]}, status: {phase: Running,
+				conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: a, image: old, containerID: a}]}`,
+			want: "Pod change in place that restarts a stub or a real container",
+		},
+		{
 			apiVersion: "v1", kind: "Endpoints",
 			content: "subsets: [{}]",
 			want:    "Endpoints mirroring",

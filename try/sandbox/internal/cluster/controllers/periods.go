@@ -19,10 +19,14 @@ func hasStarted(w *state, pod *object) bool {
 // passesProbes reports whether running containers have had the time to become ready. Those without a
 // readiness or startup probe need none.
 func passesProbes(w *state, pod *object) bool {
-	hasProbe := slices.ContainsFunc(list(pod.spec, "containers"), func(container any) bool {
+	hasProbe := func(container any) bool {
 		return at(container, "readinessProbe") != nil || at(container, "startupProbe") != nil
-	})
-	if !hasProbe || isTrue(pod, "ContainersReady") {
+	}
+	containers := list(pod.spec, "containers")
+	if slices.ContainsFunc(containers, func(one any) bool { return hasProbe(one) && mustRestart(w, pod, one) }) {
+		return w.podHasWaited(w.now(), 0, w.podSeconds())
+	}
+	if !slices.ContainsFunc(containers, hasProbe) || isTrue(pod, "ContainersReady") {
 		return true
 	}
 	return w.podHasWaited(cmp.Or(runningSince(pod), w.now()), 0, w.podSeconds())

@@ -112,7 +112,8 @@ func reportedStatus(w *state, pod *object, report *Report) fields {
 	}
 	return merged(placement(w, pod, report.Address), fields{
 		"phase": string(report.Phase), "conditions": conditions,
-		"initContainerStatuses": w.statusList(report.InitContainers), "containerStatuses": w.statusList(statuses),
+		"initContainerStatuses": programStatuses(w, pod, "initContainers", w.statusList(report.InitContainers)),
+		"containerStatuses":     programStatuses(w, pod, "containers", w.statusList(statuses)),
 	})
 }
 

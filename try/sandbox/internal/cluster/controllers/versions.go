@@ -17,6 +17,10 @@ var newFields = []struct {
 	{jobKind, jobTrackingMinor, []string{"status", "uncountedTerminatedPods"}},
 	{jobKind, 28, []string{"metadata", "annotations", tickAnnotation}},
 	{jobKind, 29, []string{"status", "terminating"}},
+	{podKind, resizeMinor, []string{"status", "containerStatuses", "resources"}},
+	{podKind, resizeMinor, []string{"status", "containerStatuses", "allocatedResources"}},
+	{podKind, resizeMinor, []string{"status", "initContainerStatuses", "resources"}},
+	{podKind, resizeMinor, []string{"status", "initContainerStatuses", "allocatedResources"}},
 }
 
 // The minor versions from which the real controllers behave in a new way by default.
@@ -25,6 +29,7 @@ const (
 	jobTrackingMinor  = 25 // a Job's Pods have a finalizer until they are counted
 	pendingFailsMinor = 27 // a Pod that is deleted before it has started becomes Failed
 	jobVerdictMinor   = 31 // a Job always has a condition for its outcome before it finishes
+	resizeMinor       = 33 // a Pod can be resized, and its status has its resources
 )
 
 // since reports whether the API server has at least this minor version.
