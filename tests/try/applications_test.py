@@ -120,6 +120,12 @@ class TestPostgres:
         assert "reproduced exactly" in Program(try_program, CASES).run(
             1, "replay", schedule, "--trust")
 
+    def test_the_report_says_that_nothing_was_predicted(self, stopgap, directory):
+        settings = postgres(setup=SCHEDULE) | {"invariant": ["App: true"]}
+        stopgap(0, "try", "claims_by_time", settings, "fixed")
+        page = (directory / "schedules/latest/report.html").read_text()
+        assert "no commit to PostgreSQL could be predicted" in page
+
     @pytest.mark.nightly
     def test_a_run_with_a_wrong_prediction_is_repeated(self, stopgap, directory):
         settings = postgres(setup="CREATE TABLE state AS SELECT NULL::boolean AS is_late")

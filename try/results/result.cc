@@ -454,6 +454,11 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
     result.add_notes(
         "SQL that repeats the reference run is not dumped after each commit, so a brief effect "
         "of the server's clock may be missed; `whole-runs` dumps each");
+  } else if (const config::Campaign& settings = search.session.campaign();
+             settings.has_postgres() && !config::HasWholeRuns(settings)) {
+    result.add_notes(
+        "no commit to PostgreSQL could be predicted, so each was dumped, which is slow; the usual "
+        "causes are an `invariant`, and a random value or a time in the first statements");
   }
   if (search.exploration.has_skipped_masked_crash) {
     result.add_notes(

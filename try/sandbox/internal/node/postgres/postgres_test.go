@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -52,6 +53,21 @@ func TestTheHistoryTellsConnectionsApart(t *testing.T) {
 	}
 	if one, same, two := historyOf(true), historyOf(true), historyOf(false); one != same || one == two {
 		t.Errorf("histories: got %s, %s and %s, want only the first two equal", one, same, two)
+	}
+}
+
+func TestTheOrderOfStartupParametersDoesNotMatter(t *testing.T) {
+	historyOf := func(parameters string) string {
+		traffic := &Traffic{}
+		c := traffic.NewConnection()
+		c.Request(message("", "\x00\x03\x00\x00"+strings.ReplaceAll(parameters, " ", "\x00")+"\x00\x00"))
+		c.Response(message("Z", "I"))
+		c.Request(message("Q", "CREATE TABLE t ()"))
+		return fmt.Sprintf("%x", traffic.History())
+	}
+	one, same, other := historyOf("user a database b"), historyOf("database b user a"), historyOf("user b database a")
+	if one != same || one == other {
+		t.Errorf("histories: got %s, %s and %s, want only the first two equal", one, same, other)
 	}
 }
 
