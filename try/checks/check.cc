@@ -79,6 +79,11 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kProgress,
      .title = "never converges$detail",
      .meaning = "The cluster does not become idle."},
+    {.kind = CheckKind::kNeedsRestart,
+     .name = "needs-restart",
+     .oracle = OracleKind::kProgress,
+     .title = "$field follows the step only after a restart$detail",
+     .meaning = "A restart completes a step of the reference run, and a further horizon does not."},
     {.kind = CheckKind::kTerminating,
      .name = "terminating",
      .oracle = OracleKind::kState,
@@ -186,6 +191,24 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kState,
      .title = "$field is $value",
      .meaning = "The order of a list differs."},
+    {.kind = CheckKind::kOnlyAfterEdit,
+     .name = "only-after-edit",
+     .oracle = OracleKind::kEdits,
+     .title = "exists only after an edit$detail",
+     .meaning =
+         "An object or an external entry exists after an edit, but not if the edited objects "
+         "are created directly."},
+    {.kind = CheckKind::kOnlyIfDirect,
+     .name = "only-if-direct",
+     .oracle = OracleKind::kEdits,
+     .title = "exists only after a direct creation$detail",
+     .meaning = "An object or an external entry exists only if the edited objects are created "
+                "directly."},
+    {.kind = CheckKind::kPathDependent,
+     .name = "path-dependent",
+     .oracle = OracleKind::kEdits,
+     .title = "$field depends on the path$detail",
+     .meaning = "A value after an edit differs from that after a direct creation."},
     {.kind = CheckKind::kBlocked,
      .name = "blocked",
      .oracle = OracleKind::kProgress,
@@ -236,7 +259,7 @@ const Check& CheckOf(CheckKind kind) { return kChecks.at(static_cast<size_t>(kin
 
 const char* NameOf(OracleKind oracle) {
   static constexpr const char* kNames[] = {"invariant", "state",    "effects", "availability",
-                                           "recovery",  "progress", "health"};
+                                           "recovery",  "progress", "edits",   "health"};
   static_assert(std::size(kNames) == static_cast<size_t>(OracleKind::kHealth) + 1);
   return kNames[static_cast<size_t>(oracle)];
 }

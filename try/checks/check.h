@@ -12,7 +12,7 @@
 
 namespace try_ {
 
-// A group of checks. kHealth examines the reference run itself.
+// A group of checks. kEdits and kHealth examine the reference run itself.
 enum class OracleKind : uint8_t {
   kInvariant,
   kState,
@@ -20,6 +20,7 @@ enum class OracleKind : uint8_t {
   kAvailability,
   kRecovery,
   kProgress,
+  kEdits,
   kHealth
 };
 
@@ -39,6 +40,7 @@ enum class CheckKind : uint8_t {
   kRejected,
   kHotLoop,
   kNoConvergence,
+  kNeedsRestart,
   kTerminating,
   kNoFailover,
   kUnmetCondition,
@@ -60,6 +62,9 @@ enum class CheckKind : uint8_t {
   kOmitted,
   kField,
   kOrder,
+  kOnlyAfterEdit,
+  kOnlyIfDirect,
+  kPathDependent,
   kBlocked,
   kKeepsChanging,
   kStopsChanging,

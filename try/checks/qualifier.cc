@@ -14,6 +14,8 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kOtherPath, "other-path",
      "One of these lacks the difference: a run in which the controller is down throughout the "
      "early steps, the old version, or an upgrade at a convergence point."},
+    {Qualifier::kAfterRestart, "after-restart",
+     "The run with a restart after each step that needs one lacks the difference."},
     {Qualifier::kNeverRepaired, "never-repaired",
      "The other actor's write also leaves an error if it is made at convergence."},
     {Qualifier::kUnfinished, "unfinished",

@@ -15,6 +15,7 @@ enum class Qualifier : uint8_t {
   kVaries,
   kLongerRun,
   kOtherPath,
+  kAfterRestart,
   kNeverRepaired,
   kUnfinished,
   kDuplicate,

@@ -17,6 +17,7 @@
 #include "try/results/evidence.h"
 #include "try/results/screen.h"
 #include "try/results/verdict.h"
+#include "try/search/executor.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -71,6 +72,10 @@ absl::StatusOr<std::vector<std::string>> Confirm(const SearchView& search, const
 
 // `planned` is the number of runs in the workload's plan.
 void SetReadiness(size_t planned, reports::Result& result) {
+  if (!result.causes().empty()) {
+    reports::SetVerdict(reports::CampaignReport::failed, "1 bug without any fault", result);
+    return;
+  }
   if (result.inconclusive().empty()) {
     reports::SetVerdict(reports::CampaignReport::passed,
                         "ready for " + reports::Plural(planned, "run"), result);
@@ -105,6 +110,8 @@ absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, 
   const SearchView search = {session, reference, exploration};
   const History history = {WholeRun(RunWithoutFaults(session), *reference.run)};
   if (reference.status.ok()) {
+    exploration = ReplayTriggers(reference, session);  // It has none, but judges the reference run.
+    ClearProgress();
     const Plan plan(reference, session);
     exploration.selection = SelectRuns(plan, OrderAlone(plan), reference, session);
     preview.plans.push_back(exploration.selection.summary);
@@ -115,6 +122,7 @@ absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, 
   reports::Result result = tester.Collect(search);
   if (options.test.is_verbose || options.pauses)
     PrintDetails(search, trial.output, history, result);
+  reports::Print(FindingsText(result));
   SetReadiness(exploration.selection.planned.size(), result);
   if (reference.status.ok())
     result.mutable_campaign()->set_reference_file(tester.Save(search, result.headline()));

@@ -21,8 +21,8 @@ bool IsUnrecovered(const Difference& one) {
 
 bool IsAboutEntry(const Difference& one) {
   using enum CheckKind;
-  const bool is_about_existence =
-      absl::c_linear_search(std::array{kExtra, kMissing, kDeleted, kRepeated}, one.kind);
+  const bool is_about_existence = absl::c_linear_search(
+      std::array{kExtra, kMissing, kDeleted, kRepeated, kOnlyAfterEdit, kOnlyIfDirect}, one.kind);
   return one.object == ExternalState() && is_about_existence && !one.field.empty();
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 
 #include "try/oracles/experiments/bookkeeping.h"
 #include "try/oracles/experiments/permitted.h"
+#include "try/oracles/experiments/steps.h"
 #include "try/oracles/rules/rules.h"
 
 namespace try_ {
@@ -23,6 +25,7 @@ struct OracleOptions {
   std::string start;                           // ID of the initial snapshot.
   std::vector<std::string> at_most_once = {};  // Substrings of commands that must not repeat.
   std::vector<config::Rule> rules = {};        // The user's.
+  uint32_t horizon_seconds = 0;
   // Receives a difference that is an error unless the runs that Check executes next excuse it.
   std::function<void(const Difference&)> on_suspicion = [](const Difference&) {};
 };
@@ -62,7 +65,12 @@ class Oracle {
   // Commands that ran more often in a step than in the reference run, with the highest count.
   const std::map<Subject, int64_t>& repeated() const { return repeated_; }
 
+  // Why steps of the reference run could not be judged. It is empty before that run's Check.
+  std::vector<std::string> notes() const { return steps_.value_or(StepFindings()).notes; }
+
  private:
+  const StepFindings& Steps();
+  Permitted AfterRestarts();
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
                       const Trace& trace);
   void Qualify(const Permitted& permitted, const Stage& stage, const History& history,
@@ -86,6 +94,8 @@ class Oracle {
   void HashEffects(const Stage& stage, base::Hasher& hasher) const;
 
   const RunRecord& reference_;
+  const Segment whole_reference_;
+  const uint32_t horizon_seconds_;
   SnapshotStore& snapshots_;
   const Rules rules_;
   const std::function<void(const Difference&)> on_suspicion_;
@@ -93,7 +103,8 @@ class Oracle {
   Bookkeeping bookkeeping_;
   Tracer tracer_;
   std::vector<RunRequest> failovers_;
-  Trace usual_;  // Of the reference run.
+  Trace usual_;                        // Of the reference run.
+  std::optional<StepFindings> steps_;  // Set by Steps.
   std::map<Subject, int64_t> repeated_;
   std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };

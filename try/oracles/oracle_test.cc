@@ -787,6 +787,11 @@ TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
     run.writes.back().set_by(WriteRecord::USER);
     run.writes.back().set_verb("delete");
     run.writes.back().set_step(1);
+    WriteRecord& reaction = run.writes.emplace_back();  // The controller does not ignore the step.
+    reaction.set_step(2);
+    reaction.set_changed(true);
+    reaction.set_snapshot(run.snapshot);
+    run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
   };
   fresh_ = {{}, {}, {none}};
   Learn({{one}, {two}, {none}});

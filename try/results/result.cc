@@ -46,6 +46,8 @@ const char* RequirementOf(OracleKind oracle) {
              "budgets, and the controller has a leader.";
     case OracleKind::kProgress:
       return "The controller makes progress as in the reference run.";
+    case OracleKind::kEdits:
+      return "An edit ends as the direct creation of the edited objects does.";
     case OracleKind::kInvariant:
       return "All invariants hold.";
     case OracleKind::kRecovery:
@@ -306,6 +308,7 @@ void AddNotes(const SearchView& search, reports::Result& result) {
     result.add_notes(absl::StrCat("the controller changes nothing after step ", step, " (",
                                   config::LabelOf(steps.at(step - 1)), ")"));
   }
+  for (const std::string& line : search.reference.oracle->notes()) result.add_notes(line);
   for (const Subject& object : search.reference.success.auxiliary)
     result.add_notes(TitleOf(object) +
                      " needs no evidence: it has no status, and seems to serve another resource");

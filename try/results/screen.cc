@@ -14,6 +14,7 @@
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
+#include "try/checks/check.h"
 #include "try/oracles/reference/problem.h"
 #include "try/results/missing_features.h"
 #include "try/results/schedule_file.h"
@@ -56,6 +57,18 @@ std::string BugText(const reports::CauseReport& bug) {
   if (!bug.replay().empty()) return absl::StrCat(text, "  replay      ", bug.replay(), "\n");
   if (bug.schedule().empty()) return text;
   return absl::StrCat(text, "\nThe schedule could not be saved:\n", bug.schedule());
+}
+
+// All differences between the edits and the direct creations are one finding, but each may have its
+// own cause.
+std::string OtherPathsText(const reports::CauseReport& warning) {
+  constexpr int kListedMax = 4;
+  if (warning.property() != NameOf(OracleKind::kEdits)) return "";
+  std::string text;
+  for (int at = 1; at < std::min(warning.differences_size(), kListedMax); ++at)
+    text += Row("also", warning.differences(at).text());
+  const int more = warning.differences_size() - kListedMax;
+  return more > 0 ? text + Row("also", Plural(more, "more difference")) : text;
 }
 
 // The verdict follows the line of an only workload, which therefore omits it.
@@ -106,6 +119,7 @@ std::string FindingsText(const Result& result) {
     const bool is_unconfirmed = !warning.questions().empty();
     absl::StrAppend(&text, is_unconfirmed ? "UNCONFIRMED " : "WARNING ", at + 1, "  ",
                     warning.title(), "\n", Row("actual", warning.actual()));
+    text += OtherPathsText(warning);
     if (is_unconfirmed) text += Row("faults", absl::StrJoin(warning.injected_faults(), "; then "));
     for (const std::string& question : warning.questions()) {
       if (asked.insert(question).second) text += Row("question", question, /*lines_max=*/4);

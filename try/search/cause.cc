@@ -65,6 +65,8 @@ std::string TitleOf(const Difference& difference) {
   if (kind == CheckKind::kStaleAddress && family == ExternalState())
     return absl::StrCat(TitleOfEntry(difference.field, difference.entry_name), " ",
                         Describe(Difference{.kind = kind}));
+  if (kind == CheckKind::kNeedsRestart)
+    return absl::StrCat("Step ", difference.step, " takes effect only after a restart");
   if (kind == CheckKind::kExtra) return "Extra " + TitleOf(family);
   if (kind == CheckKind::kMissing) return "Missing " + TitleOf(family);
   if (kind != CheckKind::kField && kind != CheckKind::kOrder) {
@@ -92,6 +94,8 @@ std::string ActualOf(const Difference& difference) {
                         one.expected.empty() ? "no value" : one.expected);
   } else if (one.kind == CheckKind::kCopy) {
     text = "it differs from " + one.expected;
+  } else if (one.kind == CheckKind::kNeedsRestart) {
+    text = absl::StrCat(TitleOf(one.object), one.field.empty() ? "" : " ", one.field, " ", text);
   } else if (one.kind == CheckKind::kShared) {
     text = "they differ in the reference run";
   } else if (OracleOf(one) == OracleKind::kEffects && !text.empty()) {

@@ -251,12 +251,14 @@ std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
   const auto on_suspicion = [&suspicion = session.activity().suspicion](const Difference& one) {
     if (suspicion.empty()) suspicion = TitleOf(one);
   };
-  return std::make_unique<Oracle>(run, session.judging_runner(), session.snapshots(),
-                                  OracleOptions{.start = session.opened().snapshot(),
-                                                .at_most_once = {campaign.at_most_once().begin(),
-                                                                 campaign.at_most_once().end()},
-                                                .rules = RulesOf(campaign),
-                                                .on_suspicion = on_suspicion});
+  return std::make_unique<Oracle>(
+      run, session.judging_runner(), session.snapshots(),
+      OracleOptions{
+          .start = session.opened().snapshot(),
+          .at_most_once = {campaign.at_most_once().begin(), campaign.at_most_once().end()},
+          .rules = RulesOf(campaign),
+          .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
+          .on_suspicion = on_suspicion});
 }
 
 // Gives the oracle the runs with which it may judge a difference.

@@ -159,7 +159,8 @@ Departure DepartureOf(const Difference& one, const Course& failing, const Course
   if (IsUnrecovered(one)) return {Departure::kUnhealthy, static_cast<size_t>(kUnmetCondition)};
   if (OracleOf(one) == OracleKind::kRecovery)
     return {Departure::kUnhealthy, static_cast<size_t>(one.kind)};
-  if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability)
+  if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability ||
+      OracleOf(one) == OracleKind::kEdits)
     return {Departure::kEvent};
   if (const std::optional<size_t> index = MissedWrite(one, failing, reference))
     return {IsInStatus(one) ? Departure::kMissedStatus : Departure::kMissed, *index};
@@ -293,7 +294,8 @@ Root RootAt(const Departure& departure, const Difference& one, const std::string
   const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
   const bool is_about_behaviour =
       OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
-  if (omits_deletion || is_about_behaviour) root.check = one.kind;
+  if (omits_deletion || is_about_behaviour || OracleOf(one) == OracleKind::kEdits)
+    root.check = one.kind;
   root.value = WordsOf(one.symptom);
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
   if (writes_wrong_status && !is_record) root.value = one.found;

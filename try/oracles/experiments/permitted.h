@@ -53,6 +53,15 @@ class Alternatives {
   Permitted Failovers(const std::vector<RunRequest>& requests, int64_t step,
                       const RunRecord& reference);
 
+  // A run in which the controller first starts after `step`, if it is as healthy as `reference`.
+  std::optional<History> CreatedDirectly(int64_t step, const RunRecord& reference);
+
+  // `history` up to its convergence point after `step`, and then a restart.
+  std::optional<History> Restarted(History history, int64_t step);
+
+  // A run that stays in `step` for `seconds` longer than `reference`.
+  std::optional<History> StayingIn(int64_t step, uint32_t seconds, const RunRecord& reference);
+
   // Appends a whole run to `history`, and returns whether it converges.
   bool Extend(RunRequest request, History& history);
 

@@ -27,6 +27,8 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kVerify, "cluster", "", {kNeverRepaired}, "deleted-child"},
       {kIgnore, kMissing, "ConfigMap", "", {kNeverRepaired}, "deleted-child"},
       {kIgnore, kMissing, "Job", "", {kLongerRun}, "crash"},
+      {kIgnore, kMissing, "Service", "", {kAfterRestart}, "crash"},
+      {kWarn, kOnlyAfterEdit, "Service", "", {}, "crash"},
       {kIgnore, CheckKind::kOrder, "App", "spec.zones", {kVaries}, "crash"},
       {kWarn, kField, "App", "spec.zone", {kVaries}, "crash"},
       {kFail, kExtra, "Job", "", {kVaries}, "race"},

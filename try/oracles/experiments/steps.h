@@ -1,0 +1,30 @@
+// Examines the steps of the reference run itself: an edit must end as the direct creation of the
+// edited objects does, and no step may need a restart.
+// See: "Steps" in docs/internals/try-oracles.md
+
+#ifndef TRY_ORACLES_EXPERIMENTS_STEPS_H_
+#define TRY_ORACLES_EXPERIMENTS_STEPS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "try/oracles/experiments/permitted.h"
+
+namespace try_ {
+
+struct StepFindings {
+  Differences differences;
+  // The run with a restart after each step that needs one. Unset if none does.
+  std::optional<History> restarted;
+  std::vector<std::string> notes;  // What could not be judged.
+};
+
+// Executes other runs. `reference` is the whole reference run, which has converged.
+StepFindings ExamineSteps(const Segment& reference, uint32_t horizon_seconds,
+                          Alternatives& alternatives, SnapshotStore& snapshots);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_EXPERIMENTS_STEPS_H_
