@@ -19,6 +19,7 @@ import phase_bugs  # noqa: F401
 import pod_bugs  # noqa: F401
 import reported_bugs  # noqa: F401
 import timer_bugs  # noqa: F401
+import update_bugs  # noqa: F401
 
 reconcile, kinds, first_delay, start = common.CASES[sys.argv[1]]
 if start:

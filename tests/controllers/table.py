@@ -120,6 +120,13 @@ def bug(name, finding, trigger, *options, controller=None, **fields):
                  trigger=trigger, **fields))
 
 
+def warning(name, output, *options):
+    """Returns the cases NAME, which must pass with a warning, and NAME-fixed, without any."""
+    return (Case(name, campaign(name, *options), output=f"(?s)WARNING 1.*{output}"),
+            Case(f"{name}-fixed", campaign(name, *options, variant="fixed"),
+                 output="(?s)^(?!.*WARNING)"))
+
+
 def fine(name, *options):
     return Case(name, campaign(name, *options))
 
@@ -190,8 +197,9 @@ CASES = (
                                         rule(check=["repeated", "extra"], object=["Job *exit"]))),
     *bug("address-twice", "App shop/another.*status", "crashes",
          {"steps": [{"apply": "objects/another.yaml"}]}),
+    # Its second warning is true too: it does not watch its ConfigMap.
     Case("fine-counter", campaign("fine-counter"),
-         output=r"(?s)makes this a warning: Each.*verdict: no bugs.*; 1 warning"),
+         output=r"(?s)makes this a warning: Each.*verdict: no bugs.*; 2 warnings"),
     fine("fine-holder"),
     fine("fine-time"),
     fine("fine-history"),
@@ -395,6 +403,20 @@ CASES = (
     Case("latched", campaign("latched", only("failed-pod")),
          output=r"(?s)^(?!.*WARNING).*not judged: \d+ other difference"),
     Case("named-with-prefix", campaign("named-with-prefix", only("evicted-pod", "crash"))),
+    *warning("update-forgets-field", r"Grace.*after the edit: 20;\s+created\s+directly: 10",
+             CHANGE, only("early-step")),
+    *warning("child-outlives-feature", "Service shop/peers exists only after an edit",
+             {"steps": [{"patch": {"object": "App/shop/main", "merge": {"spec": {"image": "a"}}}},
+                        *CHANGE["steps"]]}, only("lost-request")),
+    Case("path-must-not-matter", campaign("child-outlives-feature", CHANGE,
+                                          rule("fail", check=["edits"])),
+         "exists only after an edit", replays=True),
+    *bug("ignores-edit", "Step 1 takes effect only after a restart", "", CHANGE,
+         only("crash", "early-step"), output="(?s)^(?!.*WARNING)", replays=True),
+    *warning("unwatched-child", "ConfigMap shop/settings is repaired only after a restart",
+             only("deleted-child")),
+    Case("updates-in-place", campaign("updates-in-place", CHANGE,
+                                      only("crash", "evicted-pod", "broken-rollout"))),
     *bug("retries-run-out", "status.phase", 'from "patch App', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),

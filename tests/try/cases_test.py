@@ -121,6 +121,25 @@ def test_a_fault_without_a_write_is_drawn_where_it_acts(try_program, reports):
     assert "person" in [step["actor"] for step in steps[fault:fault + 2]], steps
 
 
+@pytest.mark.parametrize(("name", "code", "line"), [
+    ("child-outlives-feature", 0, "after the edit: exists; created directly: absent"),
+    ("ignores-edit", 1, "BUG 1  Step 1 takes effect only after a restart")])
+def test_check_reports_what_needs_no_fault(try_program, reports, name, code, line):
+    case = next(case for case in table.CASES if case.name == name)
+    config = try_setup.write_config(reports, *case.settings)
+    run = subprocess.run([try_program, "check", "--schedule-dir", reports, config],
+                         cwd=CASES, text=True, check=False, capture_output=True)
+    assert run.returncode == code and line in run.stdout, run.stdout + run.stderr
+
+
+def test_an_edit_that_needs_the_controller_is_not_compared(try_program, reports):
+    edit = {"patch": {"object": "ConfigMap/shop/settings", "merge": {"data": {"image": "a"}}}}
+    settings = table.campaign("unwatched-child", {"steps": [edit]}, table.only("lost-request"),
+                              variant="fixed")
+    _, result = run_case(try_program, table.Case("edited-child", settings), reports)
+    assert any("step 1 is not compared with a direct creation" in note for note in result["notes"])
+
+
 def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):
     settings = table.campaign("rolls-and-deletes", table.only("crash"),
                               {"steps": [{"apply": "objects/login.yaml"}]})

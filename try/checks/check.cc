@@ -230,6 +230,12 @@ constexpr auto kChecks = std::to_array<Check>({
      .title = "heals late$detail",
      .meaning = "The right state comes after twice the time, plus a minute and the duration of the "
                 "leader's lock."},
+    {.kind = CheckKind::kUnwatched,
+     .name = "unwatched",
+     .oracle = OracleKind::kProgress,
+     .title = "is repaired only after a restart$detail",
+     .meaning = "Only a restart repairs a child that another actor deletes or edits while the "
+                "controller is idle."},
     {.kind = CheckKind::kUnready,
      .name = "unready",
      .oracle = OracleKind::kHealth,

@@ -69,6 +69,7 @@ enum class CheckKind : uint8_t {
   kKeepsChanging,
   kStopsChanging,
   kLate,
+  kUnwatched,
   kUnready,
   kError,
 };

@@ -90,6 +90,7 @@ class Oracle {
   Verdict Decide(std::vector<std::pair<Difference, Circumstances>> all);
   bool HasDifference(const History& history);
   bool IsNeverRepaired(const History& history);
+  std::optional<Difference> RepairByRestart(const History& history);
   void HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const;
   void HashEffects(const Stage& stage, base::Hasher& hasher) const;
 

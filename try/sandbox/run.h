@@ -46,6 +46,9 @@ struct RunRequest {
 
 using protocol::WriteRecord;
 
+// WriteRecord::actor of the writes that a fault makes.
+inline constexpr char kOtherActor[] = "another actor";
+
 // Returns the written object's group and kind: "apps/StatefulSet", or "/Pod" for the core group.
 inline std::string KindOf(const WriteRecord& write) { return write.group() + "/" + write.kind(); }
 

@@ -29,6 +29,7 @@ std::vector<RuleExample> RuleExamples() {
       {kIgnore, kMissing, "Job", "", {kLongerRun}, "crash"},
       {kIgnore, kMissing, "Service", "", {kAfterRestart}, "crash"},
       {kWarn, kOnlyAfterEdit, "Service", "", {}, "crash"},
+      {kWarn, kUnwatched, "ConfigMap", "", {}, "deleted-child"},
       {kIgnore, CheckKind::kOrder, "App", "spec.zones", {kVaries}, "crash"},
       {kWarn, kField, "App", "spec.zone", {kVaries}, "crash"},
       {kFail, kExtra, "Job", "", {kVaries}, "race"},

@@ -1,0 +1,61 @@
+"""Controllers with bugs that an ordinary edit shows, and a correct one that edits its Pod."""
+
+from common import FIXED, case, is_ready, keep_pod, memory, owned_by, pod_spec, workload_spec
+from kube import delete, ensure, get, patch, set_status
+
+
+def keep_settings(app):
+    data = {"image": app["spec"]["image"]}
+    settings = ensure("ConfigMap", "settings", owned_by(app), data=data)
+    if settings["data"] != data:
+        patch(settings, data=data)
+
+
+@case("StatefulSet")
+def update_forgets_field(app):
+    """Derives a grace period from the size. Unless FIXED, only for a new StatefulSet."""
+    spec, size = workload_spec(app["spec"]["size"]), app["spec"]["size"]
+    spec["template"]["spec"]["terminationGracePeriodSeconds"] = 10 * size
+    found = ensure("StatefulSet", "db", owned_by(app), spec=spec)
+    if found["spec"]["replicas"] != size:
+        patch(found, spec=spec if FIXED else {"replicas": size})
+    set_status(app, phase="Ready")
+
+
+@case()
+def child_outlives_feature(app):
+    """Has a Service only for two or more members. Unless FIXED, never deletes it."""
+    keep_settings(app)
+    if app["spec"]["size"] > 1:
+        ensure("Service", "peers", owned_by(app), spec={"clusterIP": "None"})
+    elif FIXED:
+        delete(get("Service", "peers"))
+    set_status(app, phase="Ready")
+
+
+@case()
+def ignores_edit(app):
+    """Unless FIXED, a process skips an App that it has completed once."""
+    if FIXED or "done" not in memory:
+        keep_settings(app)
+        set_status(app, phase="Ready")
+        memory["done"] = True
+
+
+@case(*["ConfigMap"] * FIXED)
+def unwatched_child(app):
+    """Restores its ConfigMap in each reconcile, but watches it only if FIXED."""
+    keep_settings(app)
+    set_status(app, phase="Ready")
+
+
+@case("Pod")
+def updates_in_place(app):
+    """Is correct. It gives its Pod a new image, and waits until the Pod's status shows it."""
+    image = app["spec"]["image"]
+    pod = keep_pod("db", owned_by(app), spec=pod_spec(image))
+    container, = pod["spec"]["containers"]
+    if container["image"] != image:
+        patch(pod, spec={"containers": [{**container, "image": image}]})
+    is_updated = is_ready(pod) and pod["status"]["containerStatuses"][0]["image"] == image
+    set_status(app, phase="Ready" if is_updated else "Updating")
