@@ -994,6 +994,23 @@ class TestVerifiedInit:
         real.stopgap(3, "init", "--force")  # It starts, and so has got further.
         assert yaml.safe_load(real.read())["install"] == {"manifests": ["all.yaml"]}
 
+    def test_adds_the_crd_and_the_object_that_the_controller_lacks(self, real):
+        store = CRD.replace("task", "store").replace("Task", "Store")
+        real.write({
+            "config/crd/bases/task.yaml": CRD, "hack/crds/store.yaml": store,
+            "examples/task.yaml": TASK,
+            "examples/login.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: login}}",
+            "examples/other.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: other}}",
+            "start": f"""
+                kubectl get crd {yaml.safe_load(store)["metadata"]["name"]} || exit
+                kubectl get -n default secret login || exit
+                exec {CONTROLLERS} random-name"""})
+        assert "add a rule" not in real.stopgap(0, "init", "--", "sh", "start")
+        project = yaml.safe_load(real.read())
+        assert project["crds"] == ["config/crd/bases", "hack/crds/store.yaml"]
+        assert project["workloads"]["task"]["apply"] == [
+            "examples/login.yaml", "examples/task.yaml"]
+
     def test_uses_the_crds_alone_if_no_bundle_can_be_installed(self, real):
         real.write({
             "deploy/all.yaml": OPERATOR.replace("ARGS", "[]")

@@ -168,7 +168,9 @@ std::string InstallText(const Survey& survey) {
   }
   if (!survey.name_space.empty() && survey.name_space != "default")
     absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
-  if (!survey.crds.empty()) absl::StrAppend(&text, "crds: [", YamlScalar(survey.crds), "]\n");
+  Words crds = survey.more_crds;
+  if (!survey.crds.empty()) crds.insert(crds.begin(), survey.crds);
+  if (!crds.empty()) absl::StrAppend(&text, "crds: ", FlowList(crds), "\n");
   return text;
 }
 
@@ -182,9 +184,27 @@ struct Attempt {
   std::vector<std::string> unproven = {};      // See MissingEvidence.
   std::vector<std::string> expectations = {};  // To confirm. Only on a terminal.
   std::string stub = {};                       // Names a stub that it may lack, and why.
+  config::Supplement supplement = {};          // Files that may have what it lacks.
 
   bool Works() const { return problem.empty() && unproven.empty(); }
 };
+
+// What an attempt runs.
+struct Setup {
+  Survey survey;
+  Words paths;  // The user's samples, and then the files that `init` has added.
+  Sample sample = {};
+};
+
+Words ComplaintsIn(const Reference& reference) {
+  Words complaints = absl::StrSplit(reference.status.message(), '\n');
+  for (const Problem& one : reference.health.problems)
+    complaints.push_back(absl::StrCat(one.text, " ", one.line));
+  for (const Unproven& one : reference.success.unproven) complaints.push_back(one.text);
+  for (const protocol::LoggedError& one : reference.run->observations.logged_errors())
+    complaints.push_back(one.first().text());
+  return complaints;
+}
 
 // Returns the value of Attempt::stub for a run that does not show success.
 std::string MissingStubOf(const RunRecord& run, const Snapshot& end, const Output& output) {
@@ -230,21 +250,37 @@ std::string FileText(const Program& program, const Survey& survey, const Sample&
                       config::WorkloadText(sample, survey));
 }
 
-// Fills `attempt` from the first reference run.
-void Examine(Session& session, const Output& output, Attempt& attempt) {
-  const Reference reference = ProbeReference(session);
-  const absl::Status& status = reference.status;
-  ClearProgress();
-  attempt.problem = output.ProblemOf(reference);
-  if (!status.ok()) output.WarnAtLength(std::string(status.message()));
-  output.WarnOfFailedCalls(reference);
-  const RunRecord* run = reference.run;
-  if (run == nullptr || run->end == RunRecord::End::kError) return;
-  const bool has_written = absl::c_any_of(run->writes, [](const WriteRecord& write) {
+// Returns the value of Attempt::has_started.
+bool HasStarted(const RunRecord& run) {
+  const bool has_written = absl::c_any_of(run.writes, [](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
   });
-  const bool lacks_server = !run->observations.unreachable().empty();  // No bundle provides it.
-  attempt.has_started = has_written || lacks_server || run->end == RunRecord::End::kConverged;
+  const bool lacks_server = !run.observations.unreachable().empty();  // No bundle provides it.
+  return has_written || lacks_server || run.end == RunRecord::End::kConverged;
+}
+
+// Fills `attempt` from the first reference run. A problem is explained only if the repository has
+// nothing that may solve it.
+void Examine(Trial& trial, const config::Repository& files, const Setup& setup, Attempt& attempt) {
+  Session& session = trial.session;
+  const Output& output = trial.output;
+  const Reference reference = ProbeReference(session);
+  const absl::Status& status = reference.status;
+  const RunRecord* run = reference.run;
+  ClearProgress();
+  attempt.problem = output.ProblemOf(reference);
+  const bool has_run = run != nullptr && run->end != RunRecord::End::kError;
+  if (has_run) attempt.has_started = HasStarted(*run);
+  if (has_run && !absl::IsCancelled(status) && !(status.ok() && reference.success.IsProven()))
+    attempt.supplement =
+        config::FindSupplement(ComplaintsIn(reference), setup.sample, files, setup.survey);
+  if (!status.ok() && !attempt.supplement.empty()) {
+    base::Warn(CommentText(attempt.problem));
+    return;
+  }
+  if (!status.ok()) output.WarnAtLength(std::string(status.message()));
+  output.WarnOfFailedCalls(reference);
+  if (!has_run) return;
   if (status.ok()) attempt.unproven = output.MissingEvidenceOf(reference);
   PrintDiagnosis(reference, session.snapshots(), output, /*has_worked=*/attempt.Works());
   if (!attempt.Works())
@@ -260,8 +296,11 @@ absl::StatusOr<std::unique_ptr<Trial>> OpenOnlyWorkload(const std::string& text,
   return tester.Open(tester.project().workloads()[0]);
 }
 
-// `text` is the project file. Its program must be built.
-Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOptions& init) {
+// The program must be built.
+Attempt RunAttempt(const Program& program, const Setup& setup, const config::Repository& files,
+                   const InitOptions& init) {
+  const Sample& sample = setup.sample;
+  const std::string text = FileText(program, setup.survey, sample, {});
   base::Warn("trying " + sample.file);
   Attempt attempt;
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
@@ -278,10 +317,47 @@ Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOpti
       return absl::StrContains(attempt.problem, file);
     };
     attempt.has_started = is_named(sample.file) || absl::c_any_of(sample.needs, is_named);
+    attempt.supplement = config::FindSupplement({attempt.problem}, sample, files, setup.survey);
   } else {
-    Examine((*trial)->session, (*trial)->output, attempt);
+    Examine(**trial, files, setup, attempt);
   }
   return attempt;
+}
+
+absl::StatusOr<Setup> Supplemented(Setup setup, const config::Supplement& supplement,
+                                   const config::Repository& files) {
+  for (const std::string& path : supplement.crds) {
+    base::Warn("adding the CRDs of " + path);
+    setup.survey.more_crds.push_back(path);
+    absl::c_copy(config::ObjectsIn(files.at(path)), std::back_inserter(setup.survey.definitions));
+  }
+  for (const std::string& path : supplement.objects) {
+    base::Warn("adding the objects of " + path);
+    setup.paths.push_back(path);
+  }
+  ASSIGN_OR_RETURN(setup.sample, config::ReadSample(setup.paths, files, setup.survey));
+  return setup;
+}
+
+// Tries `setup`, and again with the files that may have what it lacks. Those that get the run
+// further stay in `setup`.
+Attempt BestAttempt(const Program& program, const config::Repository& files,
+                    const InitOptions& options, Setup& setup) {
+  constexpr int kSupplementsMax = 5;
+  Attempt best = RunAttempt(program, setup, files, options);
+  for (int added = 0; added < kSupplementsMax && !best.supplement.empty(); ++added) {
+    const absl::StatusOr<Setup> more = Supplemented(setup, best.supplement, files);
+    if (!more.ok()) break;
+    const Attempt next = RunAttempt(program, *more, files, options);
+    const bool has_other_problem = !best.problem.empty() && next.problem != best.problem;
+    if (!next.Works() && !(has_other_problem && next.has_opened)) {
+      base::Warn("that did not help, so it is left out");
+      break;
+    }
+    setup = *more;
+    best = next;
+  }
+  return best;
 }
 
 // Prints the state of a sample without evidence. Returns whether the user says that it is success.
@@ -336,8 +412,9 @@ absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey sur
     if (tried == 1 && !Build(program))
       return FileOf(program, survey, sample, {.problem = "the build failed"});
     const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-    const Attempt attempt = RunAttempt(FileText(program, survey, sample, {}), sample, options);
-    ASSIGN_OR_RETURN(ProjectFile file, FileOf(program, survey, sample, attempt));
+    Setup setup = {survey, options.samples, sample};
+    const Attempt attempt = BestAttempt(program, files, options, setup);
+    ASSIGN_OR_RETURN(ProjectFile file, FileOf(program, setup.survey, setup.sample, attempt));
     file.text += dropped;
     if (!first) first = file;
     if (attempt.has_started) return file;

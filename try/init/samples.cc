@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <compare>
 #include <filesystem>
+#include <iterator>
 #include <map>
 #include <set>
 #include <tuple>
@@ -136,6 +137,12 @@ struct FileCandidate {
   friend auto operator<=>(const FileCandidate&, const FileCandidate&) = default;
 };
 
+// Returns the value of FileCandidate::distance.
+int64_t DistanceFrom(const Sample& sample, const std::string& path) {
+  const std::string directory = DirectoryOf(path), own = DirectoryOf(sample.file);
+  return directory.begin() - absl::c_mismatch(directory, own).first;
+}
+
 // Returns the best file for `from` that has the object, or "".
 std::string FileWith(const Reference& reference, const Sample& from, const ObjectsByFile& usable) {
   std::set<FileCandidate> candidates;
@@ -144,13 +151,12 @@ std::string FileWith(const Reference& reference, const Sample& from, const Objec
         absl::c_find_if(objects, [&](const Yaml& one) { return Satisfies(one, reference); });
     if (found == objects.end()) continue;
     const std::string name_space = TextAt(*found, {"metadata", "namespace"});
-    const std::string directory = DirectoryOf(path), own = DirectoryOf(from.file);
     const bool is_in_other_namespace = !name_space.empty() && name_space != reference.name_space;
     // A name that may be an output says nothing about an object elsewhere.
     if (is_in_other_namespace && !reference.is_certain && !reference.name_space.empty()) continue;
     candidates.insert({.is_in_other_namespace = is_in_other_namespace,
                        .is_new = path != from.file && !absl::c_linear_search(from.needs, path),
-                       .distance = directory.begin() - absl::c_mismatch(directory, own).first,
+                       .distance = DistanceFrom(from, path),
                        .objects = objects.size(),
                        .path = path});
   }
@@ -257,6 +263,81 @@ ObjectsByFile UsableFiles(const Repository& files, const std::vector<Yaml>& crds
   return usable;
 }
 
+// Returns whether a lowercase text has `name` other than as a part of a longer name.
+bool NamesIt(const std::string& text, const std::string& name) {
+  const auto continues_name = [](char c) { return absl::ascii_isalnum(c) || c == '-'; };
+  const std::string word = absl::AsciiStrToLower(name);
+  for (size_t at = 0; !word.empty() && (at = text.find(word, at)) != std::string::npos; ++at) {
+    if ((at == 0 || !continues_name(text[at - 1])) && !continues_name(text[at + word.size()]))
+      return true;
+  }
+  return false;
+}
+
+bool NamesKind(const std::string& text, const std::string& kind) {
+  return NamesIt(text, kind) || NamesIt(text, kind + "s") || NamesIt(text, kind + "es");
+}
+
+// Returns one file for each CRD that is not installed, and that the complaints name. The name of a
+// group of which nothing is installed stands for all of its CRDs, unless some of them are named.
+std::vector<std::string> CrdsNamedIn(const std::vector<std::string>& complaints,
+                                     const Repository& files, const Survey& survey) {
+  const auto is_installed = [&](const Yaml& crd, std::initializer_list<const char*> path) {
+    return absl::c_any_of(survey.definitions,
+                          [&](const Yaml& other) { return At(other, path) == At(crd, path); });
+  };
+  std::map<std::string, std::string> by_kind, by_group;  // The file for each name of a CRD.
+  for (const auto& [path, text] : files) {
+    if (!absl::StrContains(text, "CustomResourceDefinition") || Mentions(path, {"templates/"}))
+      continue;
+    for (const Yaml& crd : ObjectsIn(text)) {
+      const std::string name = TextAt(crd, {"metadata", "name"});
+      if (At(crd, {"spec", "names"}).is_null() || is_installed(crd, {"metadata", "name"})) continue;
+      for (const std::string& line : complaints) {
+        if (!NamesIt(line, TextAt(crd, {"spec", "group"}))) continue;
+        if (NamesIt(line, TextAt(crd, {"spec", "names", "kind"})) ||
+            NamesIt(line, TextAt(crd, {"spec", "names", "plural"})))
+          by_kind.emplace(name, path);
+        if (!is_installed(crd, {"spec", "group"})) by_group.emplace(name, path);
+      }
+    }
+  }
+  std::set<std::string> paths;
+  for (const auto& [name, path] : by_kind.empty() ? by_group : by_kind) paths.insert(path);
+  return {paths.begin(), paths.end()};
+}
+
+// Returns the best file with an object that a complaint misses, or "". `present` are the objects
+// that the run has.
+std::string FileMissedIn(const std::string& complaint, const Sample& sample,
+                         const ObjectsByFile& usable, const std::vector<Yaml>& present) {
+  if (!Mentions(complaint, {"not found", "notfound", "missing", "not exist", "not find"}) &&
+      !NamesIt(complaint, "no"))
+    return "";
+  std::set<std::pair<bool, FileCandidate>> candidates;  // With whether only the kind is named.
+  for (const auto& [path, objects] : usable) {
+    if (path == sample.file || absl::c_linear_search(sample.needs, path)) continue;
+    for (const Yaml& object : objects) {
+      const std::string kind = TextAt(object, {"kind"}),
+                        name = TextAt(object, {"metadata", "name"});
+      const bool is_named = NamesIt(complaint, name);
+      const bool is_present = absl::c_any_of(present, [&](const Yaml& other) {
+        return At(other, {"kind"}) == kind &&
+               (!is_named || TextAt(other, {"metadata", "name"}) == name);
+      });
+      if (is_present || !NamesKind(complaint, kind) || !(is_named || IsCustomResource(object)))
+        continue;
+      candidates.insert({!is_named,
+                         {.is_in_other_namespace = false,
+                          .is_new = true,
+                          .distance = DistanceFrom(sample, path),
+                          .objects = objects.size(),
+                          .path = path}});
+    }
+  }
+  return candidates.empty() ? "" : candidates.begin()->second.path;
+}
+
 }  // namespace
 
 std::string Sample::workload_name() const { return absl::AsciiStrToLower(kind()); }
@@ -300,6 +381,28 @@ absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const R
   std::erase(sample.needs, main_file);
   for (const std::string& file : given) FollowReferences(file, usable, survey.objects, sample);
   return sample;
+}
+
+Supplement FindSupplement(const std::vector<std::string>& complaints, const Sample& sample,
+                          const Repository& files, const Survey& survey) {
+  std::vector<std::string> lines, rejected;
+  for (const std::string& line : complaints) lines.push_back(absl::AsciiStrToLower(line));
+  Supplement supplement = {.crds = CrdsNamedIn(lines, files, survey)};
+  if (!supplement.empty()) return supplement;
+  const ObjectsByFile usable = UsableFiles(files, survey.definitions, rejected);
+  std::vector<Yaml> present = survey.objects;
+  present.push_back(sample.object);
+  for (const auto& [path, objects] : usable) {
+    if (path == sample.file || absl::c_linear_search(sample.needs, path))
+      absl::c_copy(objects, std::back_inserter(present));
+  }
+  for (const std::string& line : lines) {
+    const std::string path = FileMissedIn(line, sample, usable, present);
+    if (path.empty()) continue;
+    supplement.objects.push_back(path);
+    absl::c_copy(usable.at(path), std::back_inserter(present));
+  }
+  return supplement;
 }
 
 std::string WorkloadText(const Sample& sample, const Survey& survey) {

@@ -32,6 +32,18 @@ std::vector<Sample> FindSamples(const Repository& files, const Survey& survey,
 absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const Repository& files,
                                   const Survey& survey);
 
+// The files of a repository that may have what a run lacks.
+struct Supplement {
+  std::vector<std::string> crds = {}, objects = {};
+
+  bool empty() const { return crds.empty() && objects.empty(); }
+};
+
+// `complaints` are the errors of a run of `sample`, one line each. Returns the CRDs whose group
+// they name. Without any, returns the objects that they miss by name, or else by their custom kind.
+Supplement FindSupplement(const std::vector<std::string>& complaints, const Sample& sample,
+                          const Repository& files, const Survey& survey);
+
 // Returns an entry of `workloads` that creates the sample, scales it if its CRD has a scale
 // subresource, deletes it and creates it again.
 //

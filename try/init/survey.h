@@ -16,10 +16,11 @@ struct Survey {
   std::vector<Yaml> deployments;  // Of the bundle, the likeliest controller first.
   std::string name_space;         // The one that the bundle requires for its objects or samples.
   std::string crds;               // A directory, if the bundle has no CRDs.
-  std::vector<Yaml> objects;      // Of the bundle.
-  std::vector<Yaml> definitions;  // The CRDs.
-  Yaml container;                 // The operator's, in the first Deployment; or null.
-  std::vector<std::string> rejected;  // "SOURCE: REASON" for the bundles that do not render.
+  std::vector<std::string> more_crds;  // Files with other CRDs that the controller needs.
+  std::vector<Yaml> objects;           // Of the bundle.
+  std::vector<Yaml> definitions;       // The CRDs.
+  Yaml container;                      // The operator's, in the first Deployment; or null.
+  std::vector<std::string> rejected;   // "SOURCE: REASON" for the bundles that do not render.
 };
 
 // Renders candidate bundles into the directory `scratch` until one has a Deployment and RBAC rules.

@@ -92,7 +92,8 @@ absl::Status CheckHealth(const Health& health) {
   const bool are_errors = absl::c_all_of(
       health.problems, [](const Problem& one) { return one.kind == Problem::Kind::kError; });
   const char* remedy =
-      " If the error is harmless, add a rule that matches {check: [error], value: ['*TEXT*']}.";
+      " Give the controller what it lacks. Only if the error is harmless, add a rule that matches "
+      "{check: [error], value: ['*TEXT*']}.";
   return absl::InvalidArgumentError(absl::StrCat("in the reference run, ", health.problems[0].text,
                                                  "\n  No fault was injected.",
                                                  are_errors ? remedy : ""));
