@@ -129,6 +129,30 @@ void ConfirmedApplyIsForgotten(const CheckContext& context, Findings& findings) 
   });
 }
 
+const api::UnconfirmedApply& UnconfirmedApplyOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().unconfirmed_apply()
+                                : view.migration->status().unconfirmed_apply();
+}
+
+// Otherwise its SQL could run again. Only a reading that finds nothing left, or an Apply of another
+// artifact or database, ends the record of a success.
+void SuccessIsRemembered(const CheckContext& context, Findings& findings) {
+  const api::UnconfirmedApply& was = UnconfirmedApplyOf(context.before);
+  if (!was.succeeded() || UnconfirmedApplyOf(context.after).succeeded()) return;
+  const api::ActiveOperation* claim = context.before.claim;
+  const std::optional<api::FramePayload> frame = LoggedFrame(context.world, claim);
+  const bool finds_nothing_left =
+      frame && (frame->plan_outcome() == api::plan_outcome::kNoChanges ||
+                (frame->has_migration_history() && frame->migration_history().pending().empty()));
+  const bool is_replaced =
+      RetiresApply(context) && (claim->source().digest() != was.artifact_digest() ||
+                                claim->target_identity_digest() != was.target_identity_digest());
+  findings.Expect(finds_nothing_left || is_replaced, [&] {
+    return absl::StrCat(context.Name(),
+                        ": forgets a successful Apply that no reading has confirmed");
+  });
+}
+
 // The readings restart at once if an input has changed, and a refused Plan has its own wait.
 void FailedSchemaWaitsAfterItsProof(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kProofSettled) || IsDeleting(context.before)) return;
@@ -180,10 +204,11 @@ std::vector<PropertyInfo> FailedOperationInvariants() {
                 "least `failureRetryInterval`. For a schema's Apply, the status keeps the message "
                 "and the proof's last write does so. The next claim comes after the delay or an "
                 "edit of the spec. A request for an approval shows how the last Apply ended, and "
-                "a resource in sync has no unconfirmed Apply.",
+                "a successful Apply stays in the status exactly until a reading confirms it or "
+                "another replaces it.",
        .at_change = {FailedReadingIsGivenUp, FailedMigrationWaits, ProofKeepsTheError,
                      FailedSchemaWaitsAfterItsProof, WaitEndsWithAResolve, PlanShowsTheLastApply,
-                     ConfirmedApplyIsForgotten}},
+                     ConfirmedApplyIsForgotten, SuccessIsRemembered}},
   };
 }
 

@@ -39,6 +39,9 @@ with all of them. The rows that start with `proof` are the readings after an App
 
     ./stopgap gate schema-proof-plan-never-starts
 
+To combine a cell with other faults in [your own scenario](write-a-scenario.md), name it there,
+as in `lasting_failure: "schema-apply-no-effect"`.
+
 | operation | `never-starts` | `known-error` | `unknown-error` | `no-result` | `no-effect` |
 | --- | --- | --- | --- | --- | --- |
 )";
