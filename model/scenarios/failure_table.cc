@@ -96,6 +96,7 @@ std::string ScenarioOf(const sim::FailureCell& cell) {
                                    : "files { version: 1 statements: 1 transactional: true }");
   absl::StrAppend(&text, "\nlasting_failure: \"", cell.Name(), "\"\n");
   if (!operation.is_apply && !operation.follows_an_apply) text += "from_start: true\n";
+  if (has_no_effect) text += "operations: 2\n";
   // Otherwise the user would correct it before the Job's deadline.
   if (cell.mode == FailureMode::kNeverStarts) text += "world { slow_people: true }\n";
   if (operation.is_apply && !is_schema) text += "person { what: \"acknowledge\" }\n";
