@@ -160,9 +160,10 @@ def correct_a_half_applied_file(seen):
 
 def apply_without_effect(seen):
     """Declares a column that the database drops again, and counts how often it is added."""
-    sql("postgres", """
-        CREATE SCHEMA test; CREATE SEQUENCE test.applies;
-        CREATE FUNCTION test.undo() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+    unrecorded = "SET session_replication_role = replica"  # Turns the ledger's trigger off.
+    sql("postgres", f"""
+        {unrecorded}; CREATE SCHEMA test; CREATE SEQUENCE test.applies;
+        CREATE FUNCTION test.undo() RETURNS event_trigger LANGUAGE plpgsql {unrecorded} AS $$ BEGIN
           IF EXISTS (SELECT FROM pg_attribute WHERE attname = 'ghost') THEN
             PERFORM nextval('test.applies');
             ALTER TABLE public.customers DROP ghost;
@@ -176,7 +177,7 @@ def apply_without_effect(seen):
     with watching("ptahschema/customers", seen["statuses without effect"]):
         time.sleep(200)
     seen["applies without effect"] = int(sql("postgres", "SELECT nextval('test.applies') - 1"))
-    sql("postgres", "DROP SCHEMA test CASCADE; ALTER TABLE customers ADD COLUMN ghost integer")
+    sql("postgres", f"{unrecorded}; DROP SCHEMA test CASCADE; ALTER TABLE customers ADD ghost int")
     seen["repaired"] = observe_when(are_in_sync)
     edit("ptahschema/customers", {"interval": "24h"})
 
