@@ -540,6 +540,8 @@ void OnlyAUsableApprovalSupersedes(const PassContext& context, Findings& finding
   if (context.start.schema == nullptr || context.now.schema == nullptr) return;
   const api::PlanRecord& plan = context.now.schema->status().plan();
   if (plan.uid().empty() || !PlanMoved(context.end, context.now).empty()) return;
+  // These approvals were given for the Apply that has just run (hold-back-a-repeated-apply).
+  if (context.start.proof != nullptr && guarantees::HasUnconfirmedSuccess(context.now)) return;
   bool another = false;
   std::string aside;
   for (const sim::Entry& entry : context.end.objects) {

@@ -201,8 +201,12 @@ void ObserveUnseenSql(World& world, Handle before, const StoredObject& after) {
   const bool is_decision = kind == api::Kind::kPtahSchemaApproval ||
                            kind == api::Kind::kPtahMigrationApproval ||
                            kind == api::Kind::kPtahMigrationRunAcknowledgment;
-  unseen.is_asked_again |= is_decision && before == nullptr;
   const LastingFailure& failure = **world.truth.lasting_failure;
+  // During a proof, only a restore can add an approval, and that is not a new decision.
+  const auto* schema =
+      world.Get<api::PtahSchema>(failure.resource.namespace_, failure.resource.name);
+  const bool is_proving = schema != nullptr && schema->status().has_pending_observation();
+  unseen.is_asked_again |= is_decision && before == nullptr && !is_proving;
   if (after.key == failure.resource) {
     const ApplyOnRecord record = OnRecord(after, OperationOf(world, unseen.operation_id));
     const auto differs = [](const std::string& stored, const std::string& applied) {

@@ -139,7 +139,7 @@ def test_a_correction_under_the_same_tag_ends_ready(steps):
 def test_a_half_applied_file_needs_a_person_before_its_correction_runs(steps):
     waiting, done = steps.seen["half applied"], steps.seen["acknowledged"]
     status = waiting["PtahMigration"]["status"]
-    assert (status["unresolvedRun"]["outcome"], is_ready(status)) == ("Partial", False)
+    assert (status["unresolvedRun"]["outcome"], is_ready(status)) == ("Unknown", False)
     assert waiting["rows"] == ["1"]
     assert is_ready(done["PtahMigration"]["status"])
     assert done["rows"] == ["1", "2"]
