@@ -130,6 +130,7 @@ def test_check_reports_what_needs_no_fault(try_program, reports, name, code, lin
     run = subprocess.run([try_program, "check", "--schedule-dir", reports, config],
                          cwd=CASES, text=True, check=False, capture_output=True)
     assert run.returncode == code and line in run.stdout, run.stdout + run.stderr
+    assert "seen in" not in run.stdout
 
 
 def test_an_edit_that_needs_the_controller_is_not_compared(try_program, reports):

@@ -51,6 +51,7 @@ std::string BugText(const reports::CauseReport& bug) {
   for (int at = 0; at < bug.where_size(); ++at)
     text += Row(at == 0 ? "where" : "", bug.where(at).source() + ": " + bug.where(at).what());
   text += Row("logged", bug.logged_error(), /*lines_max=*/2);
+  if (bug.id().empty()) return text;  // `check` concludes no result.
   text += Row("id", absl::StrCat(bug.id(), "; seen in ", Plural(bug.seen_in_size(), "run"),
                                  bug.workloads().empty() ? "" : " of ",
                                  absl::StrJoin(bug.workloads(), ", ")));
