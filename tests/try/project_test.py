@@ -568,7 +568,7 @@ class TestRules:
 
         output = project.stopgap(0, "try", "--verbose", "--junit=r.xml")
         assert re.search(
-            r"rule used in \d+ runs: It's: #1\n\n"
+            r"rule used in \d+ runs: It's: #1\n(note: .*\n)*\n"
             r"verdict: no bugs in 2 workloads; .*\d rules? used\n", output)
         assert "<failure" not in project.read("r.xml")
 
