@@ -131,6 +131,11 @@ std::string CoverageSummary(const CoverageReport& coverage) {
 }
 
 std::string ChangeLine(const ChangeReport& change) {
+  if (!change.rule().empty()) {
+    return absl::StrCat(change.subject(), " expects: ", change.was(), "; actual: ", change.now(),
+                        "; if that is intended, edit ", change.edit(), ". Its rule is ",
+                        change.rule());
+  }
   return absl::StrCat(change.subject(), " was: ", change.was(), "; now: ", change.now(),
                       "; if that is intended, edit ", change.edit());
 }

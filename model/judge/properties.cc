@@ -97,8 +97,6 @@ absl::string_view RiskText(Risk risk) {
       return "the manager may give up too early or react too late";
     case Risk::kUnforeseen:
       return "a crash may leave an undocumented state";
-    case Risk::kUndocumented:
-      return "the operator may break a documented rule";
     case Risk::kNone:
       return "";
   }

@@ -45,7 +45,6 @@ enum class Risk : uint8_t {
   kNoPause,
   kMistimed,
   kUnforeseen,
-  kUndocumented,
   kNone
 };
 
@@ -99,6 +98,7 @@ inline constexpr char kEveryWriteIsListed[] = "every-write-is-listed";
 inline constexpr char kStopLosesNoWrite[] = "stop-loses-no-write";
 inline constexpr char kNoSpin[] = "no-spin";
 inline constexpr char kMemoryIsLostInACrash[] = "memory-is-lost-in-a-crash";
+inline constexpr char kEditedStatesFollowTheRules[] = "edited-states-follow-the-rules";
 
 absl::string_view LevelName(Level level);
 absl::string_view PropertyKindName(PropertyKind kind);
@@ -113,8 +113,10 @@ struct Deviation {
   // Only for a new write: its source lines, and the text to paste into `edit`.
   std::vector<std::string> sources = {};
   std::string declaration = {};
+  // Only for a what-if script: "NAME: SENTENCE" of its rule.
+  std::string rule = {};
 
-  // The search engine carries a finding as one text.
+  // The search engine carries a finding as one text. It carries no script's.
   std::string Encode() const;
   static Deviation Decode(absl::string_view text);
 };

@@ -60,6 +60,7 @@ struct CheckResult {
   std::vector<PropertyResult> properties;  // By Property.
   std::vector<Violation> violations;       // The shortest one for each violated property.
   Deviations deviations;
+  std::vector<Deviation> failed_scripts;   // See WhatIfs::failures().
   std::vector<NewWrite> new_writes;        // All of them, while `deviations` has only the first.
   std::vector<FoundWindow> known_windows;  // Only the holes fail the scenario.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());  // They do not fail it.
@@ -77,8 +78,8 @@ struct CheckResult {
   bool readable() const {
     const auto is_hole = [](const FoundWindow& found) { return InfoOf(found.window).is_hole; };
     return std::ranges::none_of(known_windows, is_hole) && violations.empty() &&
-           deviations.empty() && unreached.empty() && script_errors.empty() &&
-           engine::IsComplete(ended);
+           deviations.empty() && failed_scripts.empty() && unreached.empty() &&
+           script_errors.empty() && engine::IsComplete(ended);
   }
 };
 

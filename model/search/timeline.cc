@@ -165,24 +165,6 @@ std::vector<std::string> FaultsOf(const engine::Replayed<sim::World>::Step& step
   return faults;
 }
 
-// A script starts before the pass of its step. If only the script has failed, this leaves the
-// script's run in place of that pass, and returns true.
-bool ShowOnlyTheScript(engine::TimelineStep& step) {
-  const auto is_statement = [](const engine::Event& event) {
-    return event.kind() == engine::Event::SCRIPT;
-  };
-  const auto start = std::ranges::find_if(step.events(), is_statement);
-  const auto pass_events = static_cast<int32_t>(start - step.events().begin());
-  const auto is_of_the_pass = [&](const auto& one) { return one.event() < pass_events; };
-  if (start == step.events().end() || std::ranges::any_of(step.violations(), is_of_the_pass))
-    return false;
-  step.mutable_events()->DeleteSubrange(0, pass_events);
-  for (engine::PropertyViolation& violation : *step.mutable_violations())
-    violation.set_event(violation.event() - pass_events);
-  step.set_who("the script");
-  return true;
-}
-
 }  // namespace
 
 std::string DescribeMoment(absl::string_view label, const std::vector<engine::Event>& events) {
@@ -234,7 +216,7 @@ engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
     faults = step.faults;
     Append(ViolationsOf(step.findings, false), described->mutable_violations());
     Append(ViolationsOf(step.state_findings, true), described->mutable_violations());
-    if (ShowOnlyTheScript(*described) || !step.state) continue;
+    if (!step.state) continue;
     now = step.state->now_ms;
     std::vector<engine::Fact> stored_now = StoredFacts(*step.state, began);
     std::vector<engine::Fact> truth_now = TrueFacts(*step.state);

@@ -54,33 +54,51 @@ TEST(WhatIfTest, AScriptThatDescribesTheControllerHolds) {
   }
 }
 
-TEST(WhatIfTest, AWrongStatementIsAViolationThatNamesIt) {
-  const std::vector<std::pair<std::string, std::string>> cases = {
-      {"pass; has claim", "breaks the rule a-rule; at `has claim`: it is absent"},
-      {"no claim", "`no claim`: it is {"},
-      {"claim.type == Plan", "it is Apply"},
-      {"claim.type != Apply", "it is Apply"},
-      {"proof.outcome != x", "it is absent"},
-      {"claim.type ~ x", "it is Apply"},
-      {"<wait 0|lost>; pass; proof.outcome == ApplySucceeded", "it is OutcomeUnknown"},
-      {"pass; no writes", "it is write lease"},
-      {"pass; writes == write lease", "it is write lease"},
-      {"pass; has warnings; has claim", "`has claim`"},
-      {"pass; no job.spec.ttl_seconds_after_finished", "it is 300"},
-      {"pass fails", "it succeeds"},
-      {"on get job: fail 500 InternalError down; pass", "`pass`: down"},
-      {"on get job: clear proof; pass fails", "no value to clear"},
-      {"request = job; admit update", "cleanup TTL"},
-      {"request = pod; deny create", "it succeeds"},
-      {"approval.spec.plan_fingerprint = x", "no object named approval"},
-      {"claim.id = $(proof.outcome)", "proof.outcome is absent"},
+TEST(WhatIfTest, AWrongStatementIsAChangeWithTheExpectedAndTheActualValue) {
+  struct Case {
+    std::string script, expected, actual;
   };
-  for (const auto& [script, message] : cases) {
-    const CheckResult result = CheckScript(script);
-    ASSERT_EQ(result.violations.size(), 1u) << script;
-    EXPECT_EQ(result.violations[0].property, PropertyNamed("edited-states-follow-the-rules"));
-    EXPECT_TRUE(absl::StrContains(result.violations[0].text, message)) << result.violations[0].text;
+  const Case cases[] = {
+      {"pass; has claim", "has claim", "claim is absent"},
+      {"no claim", "no claim", "claim is {"},
+      {"claim.type == Plan", "claim.type == Plan", "is Apply"},
+      {"claim.type != $(was claim.type)", "claim.type != Apply", "is Apply"},
+      {"proof.outcome != x", "proof.outcome != x", "is absent"},
+      {"claim.type ~ x", "claim.type ~ x", "is Apply"},
+      {"<wait 0|lost>; pass; proof.outcome ~ Succ", "proof.outcome ~ Succ", "is OutcomeUnknown"},
+      {"pass; no writes", "no writes", "is write lease"},
+      {"pass; has warnings; has claim", "has warnings", "warnings is absent"},
+      {"pass; job.spec.ttl_seconds_after_finished == 7", "job.spec.ttl_seconds_after_finished == 7",
+       "is 300"},
+      {"pass fails", "pass fails", "it succeeds"},
+      {"on get job: fail 500 InternalError down; pass", "pass", "down"},
+      {"on get job: clear proof; pass fails", "clear proof", "no value to clear"},
+      {"request = job; admit update", "admit update", "cleanup TTL"},
+      {"request = pod; deny create", "deny create", "it succeeds"},
+      {"approval.spec.plan_fingerprint = x", "approval.spec.plan_fingerprint = x",
+       "no object named approval"},
+      {"claim.id = $(proof.outcome)", "claim.id = $(proof.outcome)", "proof.outcome is absent"},
+  };
+  for (const Case& one : cases) {
+    const CheckResult result = CheckScript(one.script);
+    EXPECT_FALSE(result.readable()) << one.script;
+    EXPECT_EQ(result.violations.size(), 0u) << one.script;
+    ASSERT_EQ(result.failed_scripts.size(), 1u) << one.script;
+    const Deviation& change = result.failed_scripts[0];
+    EXPECT_EQ(change.was, one.expected);
+    EXPECT_TRUE(absl::StrContains(change.now, one.actual))
+        << "got: " << change.now << "\nwant: " << one.actual;
+    EXPECT_EQ(change.edit, "script:4: update the script");
+    EXPECT_EQ(change.rule, "a-rule");
   }
+}
+
+TEST(WhatIfTest, EveryFailedScriptIsReported) {
+  CheckOptions options;
+  options.faults_max = 0;
+  options.vary_jobs = false;
+  const auto scenario = ScenarioWith("no claim", "apply-succeeded Apply", "script: 'has proof'");
+  EXPECT_EQ(Check(scenario.value(), options).value().failed_scripts.size(), 2u);
 }
 
 TEST(WhatIfTest, AnInvalidScriptIsBadInputAtItsLine) {
@@ -127,34 +145,11 @@ TEST(WhatIfTest, AScriptRunsUnderEveryDesignUnlessItNamesSome) {
     return Check(ScenarioWith("no claim", "apply-succeeded Apply", designs).value(), options)
         .value();
   };
-  EXPECT_EQ(check("").violations.size(), 1u);
-  EXPECT_EQ(check("designs: 'newer'").violations.size(), 1u);
+  EXPECT_EQ(check("").failed_scripts.size(), 1u);
+  EXPECT_EQ(check("designs: 'newer'").failed_scripts.size(), 1u);
   const CheckResult skipped = check("designs: 'current'");
-  EXPECT_EQ(skipped.violations.size(), 0u);
+  EXPECT_EQ(skipped.failed_scripts.size(), 0u);
   EXPECT_EQ(skipped.scripts_skipped, 1u);
-}
-
-TEST(WhatIfTest, TheTraceOfAFailedScriptShowsItsRun) {
-  const CheckResult result = CheckScript("<wait 0|lost>; pass; proof.outcome == ApplySucceeded");
-  ASSERT_EQ(result.violations.size(), 1u);
-  std::vector<std::string> shown;
-  for (const engine::Event& event : result.violations[0].timeline.steps().rbegin()->events()) {
-    if (event.kind() == engine::Event::SCRIPT) shown.push_back(event.text());
-    shown.insert(shown.end(), event.writes().begin(), event.writes().end());
-  }
-  EXPECT_EQ(shown, (std::vector<std::string>{"clear log", "wait 30", "pass", "lease-held",
-                                             "job-cleanup-set", "apply-unknown",
-                                             "proof.outcome == ApplySucceeded"}));
-}
-
-TEST(WhatIfTest, AWrongDetailOnlyChangesAConvention) {
-  for (const char* script : {"pass; warnings ~ Lost", "status.conditions[Ready].reason == Other",
-                             "pass; writes == write resource, write job, write lease",
-                             "pass; job.spec.ttl_seconds_after_finished == 7"}) {
-    const CheckResult result = CheckScript(script);
-    EXPECT_EQ(result.violations.size(), 0u) << script;
-    EXPECT_EQ(result.deviations.size(), 1u) << script;
-  }
 }
 
 TEST(WhatIfTest, AStartingPointThatIsNeverReachedFails) {

@@ -24,8 +24,6 @@ PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
     place.set_what(absl::StrCat("the last rule that it followed is ", event.text()));
-  } else if (event.kind() == Event::SCRIPT) {
-    place.set_what(absl::StrCat("the script fails at `", event.text(), "`"));
   } else if (event.kind() == Event::READ || event.kind() == Event::END) {
     place.set_what(event.text());
   } else {
@@ -191,9 +189,6 @@ std::vector<PlaceReport> PlacesAt(const engine::Timeline& timeline, Position at)
   const PropertyViolation& violation = step.violations(at.violation);
   if (violation.event() >= 0) {
     std::vector<PlaceReport> places = PlacesOf(step.events(), violation.event());
-    if (const int statement = LastOf(step.events(), violation.event(), Event::SCRIPT);
-        statement >= 0)
-      places.insert(places.begin(), PlaceOf(step.events(statement)));
     if (violation.has_lost_write()) {
       PlaceReport lost = PlaceOf(violation.lost_write());
       lost.set_what("without the fault, it " + lost.what());

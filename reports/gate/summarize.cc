@@ -285,6 +285,7 @@ google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviatio
     change.set_edit(deviation.edit);
     change.mutable_sources()->Add(deviation.sources.begin(), deviation.sources.end());
     change.set_declaration(deviation.declaration);
+    change.set_rule(deviation.rule);
   }
   return changes;
 }
@@ -326,6 +327,10 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_ends_not_compared(result.ends_not_compared);
   report.set_scripts_skipped(result.scripts_skipped);
   *report.mutable_changes() = ChangesOf(result.deviations);
+  for (const model::Deviation& script : result.failed_scripts) {
+    report.mutable_changes()->MergeFrom(
+        ChangesOf({{model::PropertyNamed(model::kEditedStatesFollowTheRules), script}}));
+  }
   for (const model::NewWrite& write : result.new_writes) *report.add_new_writes() = ToProto(write);
   if (result.ended == engine::Ended::kBudget) {
     for (const std::string& goal : result.unreached) report.add_goals_skipped(goal);

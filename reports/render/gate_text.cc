@@ -566,8 +566,9 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
                           has_harm ? "" : "; no harm was found within the search");
   }
   if (!report.changes().empty())
-    absl::StrAppendFormat(&text, "  %-11s%s\n", "changed",
-                          Plural(report.changes_size(), "detail") + " of the conventions");
+    absl::StrAppendFormat(
+        &text, "  %-11s%s\n", "changed",
+        Plural(report.changes_size(), "expectation") + " of a convention or a what-if script");
   if (!is_decided) return text;
   absl::StrAppendFormat(&text, "  %-11s%d internal invariants", "hold",
                         CountOfLevel(report, "invariant", &PropertyReport::premises));
@@ -594,8 +595,15 @@ std::string ChangeText(const ChangeReport& change) {
   std::string declaration;
   for (const absl::string_view line : absl::StrSplit(change.declaration(), '\n', absl::SkipEmpty()))
     absl::StrAppend(&declaration, "      ", line, "\n");
-  return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n",
-                      "  was         ", change.was(), "\n", "  now         ", change.now(), "\n",
+  std::string values =
+      absl::StrCat("  was         ", change.was(), "\n", "  now         ", change.now(), "\n");
+  if (!change.rule().empty()) {
+    constexpr size_t kRuleColumns = 86;
+    values = absl::StrCat("  rule        ",
+                          absl::StrJoin(Wrapped(change.rule(), kRuleColumns), "\n              "),
+                          "\n  expected    ", change.was(), "\n  actual      ", change.now(), "\n");
+  }
+  return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n", values,
                       change.seen_in().empty() ? "" : "  seen in     " + change.seen_in() + "\n",
                       "  if intended edit ", change.edit(), "\n", declaration);
 }

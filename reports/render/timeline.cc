@@ -74,7 +74,7 @@ bool IsMinor(const Event& event) {
   });
 }
 
-// Describes a pass's writes and failed requests, and the statements of a script, in order.
+// Describes a pass's writes and failed requests, in order.
 // `pass` is a TimelineStep or a NextPass. A write with a violation is never left out.
 template <class Pass>
 std::vector<std::string> ActionsOf(const Pass& pass) {
@@ -87,12 +87,7 @@ std::vector<std::string> ActionsOf(const Pass& pass) {
   };
   const bool has_major_write = !std::all_of(events.begin(), events.end(), IsMinor);
   std::vector<std::string> actions;
-  bool is_in_script = false;
   for (const Event& event : events) {
-    if (event.kind() == Event::SCRIPT) {
-      actions.push_back(absl::StrCat("runs `", event.text(), "`"));
-      is_in_script = true;
-    }
     if (event.kind() != Event::REQUEST) continue;
     std::string action = event.does();
     if (event.writes().empty()) {
@@ -101,7 +96,6 @@ std::vector<std::string> ActionsOf(const Pass& pass) {
     } else if (has_major_write && IsMinor(event) && !is_blamed(event)) {
       continue;
     }
-    if (is_in_script) action = "so the manager " + action;
     if (actions.empty() || actions.back() != action) actions.push_back(std::move(action));
   }
   return actions;

@@ -38,12 +38,13 @@ def test_a_fault_of_a_script_that_never_fires_is_an_error(gate):
     assert "script.textproto:4: `on get log: fail 500` never fires" in done.stdout
 
 
-def test_a_failed_script_shows_its_own_run(gate):
+def test_a_failed_script_is_a_change_with_its_line_rule_and_values(gate):
     scenario = scenario_with_script(gate, "on create job: fail 403; pass fails; has job")
-    printed = " ".join(gate.report(1, "gate --quick " + scenario).split())
-    assert "script.textproto:4" in printed
-    assert "`fail 403`" in printed
-    assert "records its Job's UID" not in printed  # Only the search's own pass does that.
+    printed = gate.report(4, "gate --faults-max 0 " + scenario)
+    assert "VIOLAT" not in printed
+    for line in ("^CHANGED +the what-if script", r"^  rule +work-on-a-claim: \w+",
+                 "^  expected +has job$", "^  actual +job is absent$", "script.textproto:4"):
+        assert re.search(line, printed, re.MULTILINE), printed
 
 
 SCRIPTS = 'what_if { rule: "work-on-a-claim" before: "job-created Apply"\n script: "%s" }'
@@ -51,7 +52,7 @@ SCRIPTS = 'what_if { rule: "work-on-a-claim" before: "job-created Apply"\n scrip
 
 @pytest.mark.parametrize("name, text, code, message", [
     ("a.scripts", SCRIPTS % "has claim", 0, "passed: every crash window is readable"),
-    ("a.scripts", SCRIPTS % "no claim", 1, "more/a.scripts:2"),
+    ("a.scripts", SCRIPTS % "no claim", 4, "more/a.scripts:2"),
     ("a.scripts", SCRIPTS % "no status.clam", 2, "more/a.scripts:2: "),
     ("a.scripts", "faults_max: 2", 2, "more/a.scripts: expected only what_if and"),
     ("a.script", SCRIPTS % "no claim", 2, "more/a.script: expected a name such as"),
@@ -62,7 +63,7 @@ def test_scripts_in_a_directory(gate, name, text, code, message):
         file.write('what_if_directory: "more"')
     (gate.directory / "more").mkdir()
     (gate.directory / "more" / name).write_text(text)
-    assert message in gate.report(code, "gate --quick " + scenario)
+    assert message in gate.report(code, "gate --faults-max 0 " + scenario)
 
 
 def test_the_designs_of_one_file_do_not_apply_to_another(gate):
@@ -79,10 +80,10 @@ def test_the_designs_of_one_file_do_not_apply_to_another(gate):
 
 def test_the_verdict_counts_the_scripts_of_other_designs(gate):
     scenario = scenario_with_script(gate, "no claim")
-    assert "verdict: unreadable" in gate.report(1, "gate --quick --design newer " + scenario)
+    assert "CHANGED" in gate.report(1, "gate --quick --design newer " + scenario)
     scenario = scenario_with_script(gate, "no claim", 'designs: "current"')
     printed = " ".join(gate.report(1, "gate --quick --design newer " + scenario).split())
-    assert "verdict: holes" in printed  # Those of that design, and no violation by the script.
+    assert "CHANGED" not in printed
     assert "1 what-if script for other designs" in printed
 
 
@@ -198,3 +199,16 @@ def test_the_guide_to_adding_a_write(directory):
     declared.report(0, "gate migration-always", checkout)
     row = re.search(r"^\| `receipt-written`.*", GUIDE, re.MULTILINE)[0]
     assert row in (checkout / "docs/gate/durable-writes.md").read_text()
+
+
+@pytest.mark.nightly
+@pytest.mark.usefixtures("network")
+def test_walks_find_the_harm_behind_a_failed_script(directory):
+    name = "waiting-plan-never-resolves-again"
+    subprocess.run([TREE / "tools/mutation/mutants.py", name, "--keep", directory / "built"],
+                   check=True)
+    bug = programs.Program(directory / "built" / name, directory)
+    command = "gate --quick schema-full-spec-from-start"
+    assert "the what-if script at" in bug.report(4, command + " --faults-max 1")
+    assert re.search("harm +breaks the guarantee .*seen in +1 scenario: swarm",
+                     bug.report(1, command), re.DOTALL)

@@ -196,8 +196,9 @@ def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
                           gate.directory)
     assert printed.count("CHANGED") == 1, printed
     assert "VIOLAT" not in printed
-    for line in ("was +7", "now +2", "edit scenarios/dispatch/schema-always.textproto",
-                 "verdict: changed", "holds +no SQL is applied twice", "1 regression test",
+    for line in ("expected +requeue == 7", "actual +requeue is 2",
+                 "edit scenarios/dispatch/schema-always.textproto", "verdict: changed",
+                 "holds +no SQL is applied twice", "1 regression test",
                  "searched: +2 scenarios.* up to 2 faults"):
         assert re.search(line, printed)
     assert re.findall('<failure type="(.*?)"', (gate.directory / "r.xml").read_text()) == [
@@ -207,8 +208,7 @@ def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
 
 
 def test_a_broken_invariant_says_that_no_harm_was_found(gate):
-    add_script(gate, "pass; no job")
-    printed = gate.report(1, "gate --fail-fast --faults-max 1 schema-always", gate.directory)
+    printed = gate.report(1, "gate --fail-fast --faults-max 1 --exchange mark,create schema-always")
     assert re.search("VIOLATED +1 invariant; no harm was found within the search", printed)
 
 

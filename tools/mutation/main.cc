@@ -48,6 +48,10 @@ void PrintResult(const absl::StatusOr<model::CheckResult>& result) {
     std::cout << "violated " << model::InfoOf(property).name << "\n";
     std::cout << "because " << deviation.subject << " changed\n";
   }
+  if (!result->failed_scripts.empty()) {
+    std::cout << "violated " << model::kEditedStatesFollowTheRules << "\n";
+    std::cout << "because " << result->failed_scripts.front().subject << " fails\n";
+  }
   if (!engine::IsComplete(result->ended)) return;
   for (const std::string& goal : result->unreached) std::cout << "unreached " << goal << "\n";
 }

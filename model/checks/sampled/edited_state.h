@@ -60,15 +60,12 @@ class EditedState final : public lifecycle::api::Env, public lifecycle::api::Dir
   std::map<std::string, std::string, std::less<>> texts;
   // Called before each request, such as "get job". An error becomes the response.
   std::function<absl::Status(const std::string& request)> intercept;
-  // If set, receives the manager's rules, writes, failed reads and Warnings. Not owned.
-  std::vector<engine::Event>* events = nullptr;
 
  private:
   // Returns the index in `objects_` of the object of this name, or their count.
   size_t IndexOf(absl::string_view name) const;
   void Put(absl::string_view name, lifecycle::api::MessagePtr object);
   lifecycle::api::Response Store(const lifecycle::api::Request& request);
-  lifecycle::api::Response Respond(const lifecycle::api::Call& call);
   void Note(const char* text, absl::string_view entry);
 
   const sim::World* world_;

@@ -129,18 +129,8 @@ void Sampler::VaryInputs(const PassRecord& record, const SentWrite& write, engin
 
 void Sampler::RunWhatIfs(const SentWrite& write, engine::Run& run) {
   if (!write.stored || write.after == nullptr) return;
-  const std::optional<WhatIfs::Result> result =
-      what_ifs_.Run(write, ClaimOf(ResourceAt(write)), run.Describing());
-  if (!result) return;
-  std::vector<std::string> failures = result->found.wrong();
-  if (const size_t count = failures.size(); count > 1)
-    failures = {absl::StrCat(failures.front(), " (and ", count - 1, " other scripts)")};
-  for (const engine::Event& event : result->failed_run) run.Note([&] { return event; });
-  const Findings findings = Findings(run).At(write.position).Blaming(run.position().events);
-  Report(
-      findings.For("edited-states-follow-the-rules"), write.trace.resource,
-      [] { return std::string("in a what-if script, the operator breaks the rule"); }, failures);
-  ReportDeviations(findings.For("scripted-details-are-unchanged"), result->found);
+  if (what_ifs_.Run(write, ClaimOf(ResourceAt(write))))
+    Findings(run).At(write.position).For(kEditedStatesFollowTheRules).Premise();
 }
 
 Sampler::RerunFindings Sampler::RerunsOf(const PassRecord& record) const {
@@ -251,20 +241,12 @@ std::vector<PropertyInfo> SampledProperties() {
                 "one field changed in an object, frame, summary or copy, or with its encoding "
                 "damaged. The fields are listed in `model/checks/sampled/preconditions.cc`."},
       {.name = "edited-states-follow-the-rules",
-       .level = Level::kInvariant,
-       .kind = PropertyKind::kComparison,
-       .risk = Risk::kUndocumented,
-       .definition = "The controller and the webhook follow their rules in states that the search "
-                     "does not reach, such as those after several faults or with a value at its "
-                     "limit.",
-       .check = "A scenario's what-if scripts edit a state, run passes or reviews on it, and "
-                "compare the result with the rule that they name."},
-      {.name = "scripted-details-are-unchanged",
        .level = Level::kConvention,
        .kind = PropertyKind::kComparison,
-       .definition = "The delays, Warnings, reasons and lists of writes that what-if scripts "
-                     "expect are unchanged.",
-       .check = "With edited-states-follow-the-rules."},
+       .definition = "The controller and the webhook behave as in the examples that the what-if "
+                     "scripts give of their rules.",
+       .check = "A script edits a state that the search has reached, runs passes or reviews on it, "
+                "and compares the result with its expectations."},
       {.name = "fault-free-run-loses-no-work",
        .level = Level::kInvariant,
        .kind = PropertyKind::kComparison,

@@ -18,6 +18,7 @@
 #include "lifecycle/api/admission.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
+#include "model/checks/sampled/fields.h"
 #include "model/checks/sampled/what_if.h"
 #include "model/judge/findings.h"
 #include "model/passes/pass_record.h"

@@ -1,13 +1,13 @@
 #include "model/checks/sampled/what_if.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
@@ -20,7 +20,6 @@
 #include "model/checks/sampled/script.h"
 #include "model/passes/operator_calls.h"
 #include "model/passes/pass.h"
-#include "model/passes/polls.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/users/administrator.h"
 
@@ -31,55 +30,31 @@ namespace api = lifecycle::api;
 
 absl::Status Wrong(absl::string_view why) { return absl::FailedPreconditionError(why); }
 
-// Whether a failed expectation pins only a detail. An empty `expected` or `found` means absent.
-bool IsDetail(const std::string& path, const std::string& expected, const std::string& found) {
-  if (path == "warnings") return true;
-  if (found.empty()) return false;
-  if (path == "requeue") {  // Unless it has become a hot loop, or is later by more than a poll.
-    const int64_t found_ms = std::stoll(found) * (absl::EndsWith(found, "ms") ? 1 : 1000);
-    const absl::StatusOr<int64_t> seconds = NumberIn(expected);
-    const bool is_hot = found_ms < kPollResolutionMs && expected != "0";
-    return !is_hot && (!seconds.ok() || found_ms <= 1000 * *seconds + kPollMaxMs);
-  }
-  if (path == "writes") {  // Only their order and number.
-    using Kinds = std::set<std::string>;
-    const Kinds was = absl::StrSplit(expected, ", ");
-    const Kinds now = absl::StrSplit(found, ", ");
-    return was == now;
-  }
-  if (absl::EndsWith(path, ".message")) return expected.empty();
-  // The length of a delay is a detail, but whether there is one is not.
-  const bool is_delay = path == "status.next_reconciliation_time_ms" ||
-                        path == "claim.retry_not_before_ms" ||
-                        path == "job.spec.ttl_seconds_after_finished";
-  return absl::EndsWith(path, ".reason") || (is_delay && !expected.empty());
-}
+constexpr size_t kCharactersShown = 160;
 
-// Where a script is declared.
-struct ScriptPlace {
-  std::string rule;
-  std::string source;  // "scenarios/dispatch/a.textproto:12".
-};
+// Returns the start of `text`, on one line.
+std::string StartOf(const std::string& text) {
+  const std::string line = absl::StrReplaceAll(text, {{"\n", "\\n"}});
+  return line.size() > kCharactersShown ? line.substr(0, kCharactersShown) + "..." : line;
+}
 
 class Script {
  public:
-  // `events` receives the run, unless it is null.
-  Script(const WhatIfs::Options& options, const EditedState& start, const ScriptPlace& place,
-         Fields& found, std::vector<engine::Event>* events)
-      : options_(options), start_(start), place_(place), found_(found), state_(start) {
+  Script(const WhatIfs::Options& options, const EditedState& start)
+      : options_(options), start_(start), state_(start) {
     state_.intercept = [this](const std::string& request) { return Intercept(request); };
-    state_.events = events;
   }
 
-  // Runs statements until one fails. The error names it. A changed detail is noted, and is no
-  // failure. Requires that ValidateScript() accepts the script.
+  // Runs statements until one fails, and returns what happened instead. Requires that
+  // ValidateScript() accepts the script.
   absl::Status Run(absl::string_view script) {
-    for (const absl::string_view one : absl::StrSplit(script, "; ", absl::SkipWhitespace())) {
-      const absl::Status status = RunStatement(std::string(one));
-      if (!status.ok()) return Wrong(absl::StrCat("`", one, "`: ", status.message()));
-    }
+    for (const absl::string_view one : absl::StrSplit(script, "; ", absl::SkipWhitespace()))
+      RETURN_IF_ERROR(RunStatement(std::string(one)));
     return absl::OkStatus();
   }
+
+  // Returns the first statement that has failed, with the values of its expressions.
+  const std::string& failed_statement() const { return failed_statement_; }
 
   // Returns the first `on` statement whose request was never sent.
   std::optional<std::string> UnusedHook() const {
@@ -109,26 +84,20 @@ class Script {
     }
     if (word == "times") {
       ASSIGN_OR_RETURN(const int64_t count, NumberIn(head));
-      NoteStatement(text);
-      const bool was_repeating = std::exchange(is_repeating_, true);
       for (int64_t at = 0; at < count; ++at)
         RETURN_IF_ERROR(RunStatement(absl::StrReplaceAll(body, {{"$(i)", absl::StrCat(at)}})));
-      is_repeating_ = was_repeating;
       return absl::OkStatus();
     }
-    NoteStatement(text);
-    ASSIGN_OR_RETURN(const std::string expanded,
-                     Expand(text, [&](const std::string& one) { return Evaluate(one); }));
-    ASSIGN_OR_RETURN(const Statement statement, ParseStatement(expanded));
-    return Execute(statement);
+    const absl::StatusOr<std::string> expanded =
+        Expand(text, [&](const std::string& one) { return Evaluate(one); });
+    const absl::Status status = expanded.ok() ? ParseAndExecute(*expanded) : expanded.status();
+    if (!status.ok() && failed_statement_.empty()) failed_statement_ = expanded.value_or(text);
+    return status;
   }
 
-  void NoteStatement(const std::string& text) {
-    if (state_.events == nullptr || is_repeating_) return;
-    engine::Event& event = state_.events->emplace_back();
-    event.set_kind(engine::Event::SCRIPT);
-    event.set_text(text);
-    event.set_source(place_.source);
+  absl::Status ParseAndExecute(const std::string& text) {
+    ASSIGN_OR_RETURN(const Statement statement, ParseStatement(text));
+    return Execute(statement);
   }
 
   absl::Status Execute(const Statement& statement) {
@@ -164,19 +133,8 @@ class Script {
                        : test == "==" ? found == value
                        : test == "!=" ? found && found != value
                                       : found && absl::StrContains(*found, value);
-    constexpr size_t kShownMax = 160;
     if (holds) return absl::OkStatus();
-    std::string shown = found.value_or("");
-    if (shown.size() > kShownMax) shown = shown.substr(0, kShownMax) + "...";
-    if (!IsDetail(path, value, found.value_or("")))
-      return Wrong("it is " + (found ? shown : "absent"));
-    const std::map<std::string, const char*> phrases = {
-        {"==", ""}, {"!=", "not "}, {"~", "contains "}, {"has", "present"}, {"no", ""}};
-    found_.Add({.subject = absl::StrCat("`", path, "` under the rule ", place_.rule),
-                .was = absl::StrCat(phrases.at(test), value.substr(0, kShownMax)),
-                .now = shown,
-                .edit = absl::StrCat(place_.source, ": the what-if of ", place_.rule)});
-    return absl::OkStatus();
+    return Wrong(absl::StrCat(path, " is ", found ? StartOf(*found) : "absent"));
   }
 
   absl::StatusOr<std::string> Evaluate(const std::string& expression) const {
@@ -281,14 +239,12 @@ class Script {
 
   const WhatIfs::Options& options_;
   const EditedState& start_;
-  const ScriptPlace& place_;
-  Fields& found_;
   EditedState state_;
   std::vector<Hook> hooks_;
   std::map<std::string, int> requests_;
-  absl::Status response_;      // The error that a hook has chosen for the current request.
-  absl::Status hook_error_;    // A failure of the script during a pass or review.
-  bool is_repeating_ = false;  // The trace shows a `times` statement only once.
+  absl::Status response_;    // The error that a hook has chosen for the current request.
+  absl::Status hook_error_;  // A failure of the script during a pass or review.
+  std::string failed_statement_;
 };
 
 bool AppliesTo(const Scenario& scenario, const Scenario::WhatIf& what_if,
@@ -304,53 +260,52 @@ std::string WhatIfs::SourceOf(size_t what_if, size_t script) const {
   return what_if < sources.size() ? sources[what_if].at(script) : options_.scenario_path;
 }
 
-void WhatIfs::RunScript(const EditedState& start, int what_if_at, int script_at, bool describing,
-                        Result& result) {
+void WhatIfs::RunScript(const EditedState& start, int what_if_at, int script_at) {
   const Scenario::WhatIf& what_if = options_.scenario.what_if(what_if_at);
-  const ScriptPlace place = {what_if.rule(), SourceOf(what_if_at, script_at)};
+  const std::string source = SourceOf(what_if_at, script_at);
   const std::vector<std::string> alternatives =
       AlternativesOf(what_if.given(), what_if.script(script_at)).value();
-  for (const std::string& text : alternatives) {
-    std::vector<engine::Event> events;
-    Script script(options_, start, place, result.found, describing ? &events : nullptr);
+  for (size_t at = 0; at < alternatives.size(); ++at) {
+    const std::string& text = alternatives[at];
+    Script script(options_, start);
     if (const absl::Status status = script.Run(text); !status.ok()) {
-      if (result.found.wrong().empty()) result.failed_run = std::move(events);
-      const Named* rule = FindIn(Rules(), place.rule);
-      const std::string demand =
-          rule == nullptr ? "" : absl::StrCat(". The rule: ", rule->definition);
-      return result.found.Expect(
-          absl::StrCat(place.rule, "; at ", status.message(), ", in ", place.source, demand),
-          false);
+      const Named* rule = FindIn(Rules(), what_if.rule());
+      const std::string which =
+          alternatives.size() > 1 ? absl::StrCat(", alternative ", at + 1) : "";
+      failures_.push_back({.subject = absl::StrCat("the what-if script at ", source, which),
+                           .was = StartOf(script.failed_statement()),
+                           .now = std::string(status.message()),
+                           .edit = source + ": update the script",
+                           .rule = rule == nullptr
+                                       ? what_if.rule()
+                                       : absl::StrCat(what_if.rule(), ": ", rule->definition)});
+      return;
     }
     if (const std::optional<std::string> hook = script.UnusedHook()) {
-      errors_.insert(absl::StrCat(place.source, ": `", *hook,
+      errors_.insert(absl::StrCat(source, ": `", *hook,
                                   "` never fires, because the manager sends no such request in `",
                                   text, "`"));
     }
   }
 }
 
-std::optional<WhatIfs::Result> WhatIfs::Run(const SentWrite& write, absl::string_view claim,
-                                            bool describing) {
-  std::optional<Result> result;
+bool WhatIfs::Run(const SentWrite& write, absl::string_view claim) {
   const auto& all = options_.scenario.what_if();
-  if (all.empty()) return result;
+  if (all.empty()) return false;
+  bool has_run = false;
   for (const Write one : write.writes) {
     const std::string before = absl::StrCat(InfoOf(one).name, claim.empty() ? "" : " ", claim);
-    const base::Hash128 content = sim::ContentDigest(*write.trace.start);
-    const auto [started, first] = started_in_.emplace(before, content);
-    if (!first && !(describing && started->second == content)) continue;
+    if (!started_.insert(before).second) continue;
     const EditedState start(write);
     for (int at = 0; at < all.size(); ++at) {
       if (all[at].before() != before ||
           !AppliesTo(options_.scenario, all[at], options_.design.name))
         continue;
-      if (!result) result.emplace();
-      for (int script = 0; script < all[at].script_size(); ++script)
-        RunScript(start, at, script, describing, *result);
+      has_run = true;
+      for (int script = 0; script < all[at].script_size(); ++script) RunScript(start, at, script);
     }
   }
-  return result;
+  return has_run;
 }
 
 uint32_t WhatIfs::CountSkipped() const {
@@ -367,7 +322,7 @@ std::vector<std::string> WhatIfs::Unreached() const {
   for (const Scenario::WhatIf& what_if : options_.scenario.what_if()) {
     if (!AppliesTo(options_.scenario, what_if, options_.design.name)) continue;
     const std::string goal = "what-if before " + what_if.before();
-    if (!started_in_.contains(what_if.before()) &&
+    if (!started_.contains(what_if.before()) &&
         std::find(unreached.begin(), unreached.end(), goal) == unreached.end())
       unreached.push_back(goal);
   }
