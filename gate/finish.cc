@@ -12,6 +12,7 @@
 #include "engine/schedule.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
+#include "gate/follow_up.h"
 #include "gate/order.h"
 #include "gate/regressions.h"
 #include "gate/swarm.h"
@@ -185,6 +186,7 @@ absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::
   if (!merged.filtered() && !merged.quick()) RETURN_IF_ERROR(AddMissingRegressions(merged));
   merged.clear_coverage();
   JoinSwarm(merged);
+  if (!merged.filtered() && (merged.whole() || merged.quick())) WalkToHarm({}, merged);
   return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
                     std::move(merged));
 }

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/command.h"
+#include "gate/swarm.h"
 #include "model/judge/properties.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -19,6 +20,8 @@ constexpr uint64_t kStatesOfAFailedScenario = 10'000;
 constexpr uint64_t kStatesOfAnotherScenario = 1'500;
 // For the failed scenarios together, and again for the others.
 constexpr uint64_t kStatesInAll = 100'000;
+// They cost less than a quick gate.
+constexpr uint64_t kWalks = 2'000;
 
 bool HasHarm(const reports::ScenarioReport& scenario) {
   return absl::c_any_of(scenario.violations(), [](const reports::ViolationReport& violation) {
@@ -30,6 +33,27 @@ bool Violates(const reports::ScenarioReport& scenario, absl::string_view propert
   return absl::c_any_of(scenario.violations(), [&](const reports::ViolationReport& violation) {
     return violation.property() == property;
   });
+}
+
+bool HasSign(const reports::ScenarioReport& scenario) {
+  const auto is_of_a_script = [](const reports::ChangeReport& change) {
+    return change.property() == model::kEditedStatesFollowTheRules;
+  };
+  return !scenario.violations().empty() || absl::c_any_of(scenario.changes(), is_of_a_script);
+}
+
+bool NeedsFollowUp(const reports::GateReport& report) {
+  bool has_sign = false;
+  for (const reports::RegressionReport& regression : report.regressions()) {
+    if (HasHarm(regression.failure())) return false;
+    has_sign |= regression.has_failure();
+  }
+  for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    // Hidden state invalidates every search.
+    if (HasHarm(scenario) || Violates(scenario, model::kMemoryIsLostInACrash)) return false;
+    has_sign |= HasSign(scenario);
+  }
+  return has_sign;
 }
 
 // Adds the violations of `found` that the first search of its scenario does not have.
@@ -78,21 +102,18 @@ bool FindsHarm(ExploreRequest request, const std::set<std::string>& names, uint6
 }  // namespace
 
 void SearchForHarm(const ExploreRequest& request, reports::GateReport& report) {
+  if (!NeedsFollowUp(report)) return;
   std::set<std::string> failed, searched, families;
   for (const reports::RegressionReport& regression : report.regressions()) {
-    if (HasHarm(regression.failure())) return;
     if (regression.has_failure()) families = {"schema", "migration"};
   }
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    // Hidden state invalidates every search.
-    if (HasHarm(scenario) || Violates(scenario, model::kMemoryIsLostInACrash)) return;
     if (!report.quick() || !scenario.error().empty()) searched.insert(scenario.scenario());
-    if (scenario.violations().empty()) continue;
+    if (!HasSign(scenario)) continue;
     failed.insert(scenario.scenario());
     families.insert(scenario.family());
   }
-  if (families.empty()) return;
-  if (!request.quiet) base::Warn("an invariant is violated; searching on for a harm");
+  if (!request.quiet) base::Warn("a check has failed; searching the scenarios for a harm");
   if (FindsHarm(request, failed, kStatesOfAFailedScenario, report)) return;
   std::set<std::string> others;
   for (const model::LoadedScenario& one : request.scenarios) {
@@ -100,6 +121,28 @@ void SearchForHarm(const ExploreRequest& request, reports::GateReport& report) {
     if (!is_known && families.contains(FamilyOf(one))) others.insert(one.name);
   }
   FindsHarm(request, others, kStatesOfAnotherScenario, report);
+}
+
+void WalkToHarm(ExploreRequest request, reports::GateReport& report) {
+  if (!NeedsFollowUp(report)) return;
+  if (!request.quiet) base::Warn("a check has failed; searching random walks for a harm");
+  request.options = {};
+  request.options.stop_at_level = model::Level::kGuarantee;
+  const reports::ScenarioReport walks = RunSwarm({.walks = kWalks}, request);
+  if (!HasHarm(walks)) return;
+  // Without the walks' counts, the report's figures remain those of its scenarios.
+  reports::ScenarioReport& harm = *report.add_scenarios();
+  harm.set_scenario(walks.scenario());
+  harm.set_family(walks.family());
+  harm.set_design(walks.design());
+  harm.set_verdict(walks.verdict());
+  harm.set_covers(walks.covers());
+  *harm.mutable_violations() = walks.violations();
+  *harm.mutable_properties() = walks.properties();
+  for (reports::PropertyReport& property : *harm.mutable_properties()) {
+    if (!Violates(walks, property.name())) property.clear_violations();
+  }
+  report.set_whole(false);
 }
 
 }  // namespace gate

@@ -1,5 +1,8 @@
-// After a short search has found that an invariant fails, searches on for the harm: a guarantee
-// that fails, hangs included.
+// Searches on for the harm after a warning sign. A sign is an invariant or a what-if script that
+// fails. A harm is a guarantee that fails, hangs included.
+//
+// Both functions do nothing unless `report` has a sign and no harm. They add the first harm that
+// they find to `report`. Their effort is bounded and deterministic.
 
 #ifndef GATE_FOLLOW_UP_H_
 #define GATE_FOLLOW_UP_H_
@@ -9,10 +12,13 @@
 
 namespace gate {
 
-// Does nothing unless `report` has violations, and only of invariants. Otherwise searches the
-// scenarios that have failed, and then those of their families that were not searched completely.
-// Adds the first harm to `report`. The effort is bounded and deterministic.
+// Searches the scenarios that have failed, and then those of their families that were not searched
+// completely.
 void SearchForHarm(const ExploreRequest& request, reports::GateReport& report);
+
+// Tries random walks, which combine faults and user actions that no scenario has together. They are
+// the first walks of `gate --swarm`. Ignores the scenarios of `request`.
+void WalkToHarm(ExploreRequest request, reports::GateReport& report);
 
 }  // namespace gate
 

@@ -124,13 +124,22 @@ enum class Scope {
   kSwarm,
 };
 
+bool AltersTheModel(const GateOptions& options) {
+  return HasOtherDesign(options) || !options.exchange.empty() || !options.drop_assumption.empty();
+}
+
 Scope ScopeOf(const GateOptions& options) {
   if (options.swarm) return Scope::kSwarm;
-  const bool alters_the_model =
-      HasOtherDesign(options) || !options.exchange.empty() || !options.drop_assumption.empty();
-  if (alters_the_model || !options.explore.scenarios.empty()) return Scope::kSelection;
+  if (AltersTheModel(options) || !options.explore.scenarios.empty()) return Scope::kSelection;
   const bool alters_the_faults = options.quick || options.exhaustive || options.faults_max;
   return alters_the_faults ? Scope::kOtherFaults : Scope::kFull;
+}
+
+// Whether random walks would stay within what the user has asked for. They have their own faults,
+// and all assumptions. `merge` walks for the shards.
+bool MayWalkToHarm(const GateOptions& options) {
+  const bool has_limit = options.faults_max || options.states_max || !options.stop_at.empty();
+  return !has_limit && !AltersTheModel(options) && !options.swarm && options.shard.empty();
 }
 
 // Loads the named scenarios and applies --drop-assumption.
@@ -284,6 +293,7 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   } else {
     ExploreScenarios(options, request, report);
   }
+  if (MayWalkToHarm(options) && !request.IsInterrupted()) WalkToHarm(request, report);
   report.set_interrupted(request.IsInterrupted());
   if (report.interrupted()) {
     report.set_whole(false);

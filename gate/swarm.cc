@@ -123,7 +123,7 @@ class Swarm {
           continue;
         }
         Add(some);
-        const bool fails_fast = options_.stop_at_level && !totals_.failures().empty();
+        const bool fails_fast = options_.stop_at_level && !shortest_.empty();
         const bool is_out_of_time = some.walks() == 0 && some.unstarted().empty();
         if (fails_fast || is_out_of_time) return false;
       }
@@ -144,6 +144,8 @@ class Swarm {
     for (const reports::ChangeReport& change : some.changes())
       changes_.emplace(change.property(), change);
     for (const reports::WalksReport::Failure& failure : some.failures()) {
+      const model::Level level = model::LevelOf(model::PropertyNamed(failure.property()));
+      if (options_.stop_at_level && level > *options_.stop_at_level) continue;
       const auto [known, is_new] = shortest_.emplace(failure.property(), failure);
       if (failure.steps() < known->second.steps()) known->second = failure;
       if (!is_new || request_.quiet) continue;

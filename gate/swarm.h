@@ -24,6 +24,7 @@ struct SwarmPart {
 
 // Runs the walks with the options and limits of `request`, whose scenarios are ignored, and reports
 // them like one scenario. For each violated property, it has the shortest failed walk, shrunk.
+// With `stop_at_level`, it has those of that level or a higher one, and ends soon after the first.
 // Unless the time limit is reached, the report depends on neither timing nor the number of workers.
 reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request);
 
