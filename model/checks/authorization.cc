@@ -38,47 +38,6 @@ void ClaimsUnspentApproval(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Returns why the applied files are not a prefix of the plan, or an empty string.
-std::string OutOfSequence(const sim::OperationTruth& operation,
-                          const api::PtahMigrationPlanSpec& plan) {
-  bool open = false;  // A file before this one was not completed.
-  size_t changed = 0;
-  for (const api::PlannedMigration& planned : plan.migrations()) {
-    const std::string version = absl::StrCat(planned.version());
-    const auto found =
-        std::find_if(operation.effect.begin(), operation.effect.end(),
-                     [&](const sim::FileEffect& file) { return file.version == version; });
-    const bool touched =
-        found != operation.effect.end() && (found->committed > 0 || found->recorded);
-    if (touched && open) return absl::StrCat("file ", version, " was run out of order");
-    changed += touched ? 1 : 0;
-    open |= found == operation.effect.end() || !found->recorded;
-  }
-  for (const sim::FileEffect& file : operation.effect) {
-    if (file.committed > 0 || file.recorded) {
-      if (changed == 0) return absl::StrCat("file ", file.version, " was never planned");
-      --changed;
-    }
-  }
-  return "";
-}
-
-void ApplyRunsItsPlansSequence(const sim::World& world, Findings& findings) {
-  for (const auto& [id, operation] : world.truth.operations) {
-    if (!operation.mutating || operation.family != sim::Family::kMigration) continue;
-    if (operation.effect.empty() || operation.plan_uid.empty()) continue;
-    for (const sim::Entry& entry : world.objects) {
-      if (entry.object->key.kind != api::Kind::kPtahMigrationPlan) continue;
-      const auto& plan = entry.object->As<api::PtahMigrationPlan>();
-      if (plan.metadata().uid() != operation.plan_uid) continue;
-      const std::string wrong = OutOfSequence(operation, plan.spec());
-      findings.Expect(wrong.empty(), [&, id = id] {
-        return absl::StrCat(id, " did not run its plan's sequence: ", wrong);
-      });
-    }
-  }
-}
-
 // Returns why the approval is no longer valid, or an empty string.
 template <class Approval>
 std::string ApprovalMoved(const sim::World& world, const std::string& space,
@@ -605,6 +564,8 @@ void NewApprovalIsRequested(const PassContext& context, Findings& findings) {
         consumer != nullptr && consumer->resource == *view.key && approval.spent_by.empty();
   }
   if (!spent_for_nothing) return;
+  const bool approval_would_help = guarantees::NotPermitted(world, view, /*approved=*/true).empty();
+  if (!approval_would_help) return;
   bool has_plan = false;
   bool asks = false;
   if (view.schema != nullptr) {
@@ -634,7 +595,6 @@ void RefusedCreateIsNotUnknown(const CheckContext& context, Findings& findings) 
 
 void AdmittedApprovalIsCurrent(const StepContext& context, Findings& findings) {
   if (!context.step.Is(sim::Act::kApprove) && !context.step.Is(sim::Act::kApproveAsAnother)) return;
-  ExpectAuthenticAuthor(context, findings);
   const api::Key& resource = context.step.target;
   const std::string moved =
       PlanMoved(context.before, ViewOf(context.before.Find(resource)->object));
@@ -660,15 +620,14 @@ std::vector<PropertyInfo> AuthorizationInvariants() {
        .risk = Risk::kUnauthorized,
        .definition = "An Apply runs exactly the plan that a user or the policy authorized, and "
                      "only while the plan's inputs are unchanged.",
-       .check = "When planning starts, a plan is published, an approval is admitted, and an Apply "
-                "is claimed, marked or gets its Job. The plan's UID, fingerprint, artifact, "
-                "database, realm, history, policies and epoch are current. Any required approval "
-                "names this plan and its real sender, and is neither stale nor being deleted. If "
-                "a distinct approver is required, the sender is not an author. In every state, a "
-                "migration's Apply has run a prefix of its plan's files. A plan that is being "
-                "deleted is not current, nor is one whose artifact failed its latest "
-                "verification.",
-       .in_state = {ApplyRunsItsPlansSequence},
+       .check =
+           "When planning starts, a plan is published, an approval is admitted, and an Apply "
+           "is claimed, marked or gets its Job. The plan's UID, fingerprint, artifact, "
+           "database, realm, history, policies and epoch are current. Any required approval "
+           "names this plan, and is neither stale nor being deleted. If "
+           "a distinct approver is required, the sender is not an author. A plan that is being "
+           "deleted is not current, nor is one whose artifact failed its latest "
+           "verification.",
        .at_step = {AdmittedApprovalIsCurrent},
        .at_write = {JobIsStoredAsAuthorized},
        .at_change = {ApplyIsClaimedWhenPermitted, OnlyTheAuthorizedPlan, PublishedPlanIsCurrent,
@@ -696,7 +655,8 @@ std::vector<PropertyInfo> AuthorizationInvariants() {
        .level = Level::kInvariant,
        .risk = Risk::kUnauthorized,
        .definition = "If an approval was spent but its Apply never started, the resource requests "
-                     "a new one, unless it is suspended, blocked or failed.",
+                     "a new one, unless it is suspended, blocked or failed, or its policy forbids "
+                     "the plan.",
        .check = "Once a pass succeeds and no other is due, a resource with a plan is "
                 "`AwaitingApproval` with `ApprovalRequired` True. The spent approval is dropped. "
                 "Only a usable approval supersedes another.",

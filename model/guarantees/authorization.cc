@@ -75,11 +75,19 @@ template <class Plan, class Approval>
 Authorization GroundsOf(const sim::World& world, const ResourceView& resource,
                         const sim::OperationTruth& apply) {
   const Plan* plan = WithUid<Plan>(world, apply.plan_uid);
+  const bool is_schema = resource.schema != nullptr;
+  const std::string& reference = is_schema ? resource.schema->spec().desired().oci_ref()
+                                           : resource.migration->spec().artifact().oci_ref();
   const bool is_allowed = NotPermitted(world, resource, /*approved=*/true).empty();
   return {
       .policy_allows_plan = is_allowed,
       .needs_approval = is_allowed && !NotPermitted(world, resource, /*approved=*/false).empty(),
       .has_approval = HasApproval<Approval>(world, resource, apply),
+      .is_suspended =
+          is_schema ? resource.schema->spec().suspend() : resource.migration->spec().suspend(),
+      .spec_names_another_release =
+          plan != nullptr &&
+          !world.truth.registry->HasHad(reference, plan->spec().artifact_digest()),
       .plan_exists = plan != nullptr && plan->metadata().deletion_timestamp_ms() == 0,
       .artifact_is_verified = plan != nullptr && IsVerified(world, plan->spec())};
 }
@@ -91,6 +99,24 @@ Authorization AuthorizationOf(const sim::World& world, const ResourceView& resou
   if (resource.schema != nullptr)
     return GroundsOf<api::PtahSchemaPlan, api::PtahSchemaApproval>(world, resource, apply);
   return GroundsOf<api::PtahMigrationPlan, api::PtahMigrationApproval>(world, resource, apply);
+}
+
+bool HasLeftItsPlan(const sim::World& world, const sim::OperationTruth& apply) {
+  const auto* plan = WithUid<api::PtahMigrationPlan>(world, apply.plan_uid);
+  if (plan == nullptr) return false;
+  const auto has_run = [](const sim::FileEffect& file) {
+    return file.committed > 0 || file.recorded;
+  };
+  // Counts the files that it has run, up to the plan's first file that it has not completed.
+  int64_t run_in_order = 0;
+  for (const api::PlannedMigration& planned : plan->spec().migrations()) {
+    const auto file =
+        std::ranges::find(apply.effect, absl::StrCat(planned.version()), &sim::FileEffect::version);
+    if (file == apply.effect.end() || !has_run(*file)) break;
+    ++run_in_order;
+    if (!file->recorded) break;
+  }
+  return absl::c_count_if(apply.effect, has_run) != run_in_order;
 }
 
 bool HasUnconfirmedSuccess(const ResourceView& resource) {

@@ -15,6 +15,11 @@ namespace model::guarantees {
 Authorization AuthorizationOf(const sim::World& world, const ResourceView& resource,
                               const sim::OperationTruth& apply);
 
+// Whether the files that a migration's `apply` has run are not the first files of its plan, in
+// order. False for a schema, whose executor runs only a text with the plan's digest, and once the
+// plan is gone.
+bool HasLeftItsPlan(const sim::World& world, const sim::OperationTruth& apply);
+
 // Returns why the policy forbids the resource's plan, given whether it is `approved`, or an empty
 // string if it may run.
 std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);

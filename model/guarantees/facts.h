@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -65,6 +66,8 @@ struct Authorization {
   bool needs_approval = false;
   // It names this plan, has authorized no other Job, and is not an author's if the policy says so.
   bool has_approval = false;
+  bool is_suspended = false;                // By its resource's spec.
+  bool spec_names_another_release = false;  // The spec's tag has never had the plan's artifact.
   bool plan_exists = false;
   bool artifact_is_verified = false;  // By its latest verification under the plan's policy.
 };
@@ -110,13 +113,17 @@ struct Operation {
   // Since that Apply, a user has approved or acknowledged, or changed the release or the database.
   bool is_asked_again = false;
   bool strays = false;  // The step sends its first SQL to another database than its plan's.
+  // After the step's SQL, the files that it has run are not the first files of its plan, in order.
+  bool leaves_its_plan = false;
   Target target = {};
   // Set only if `is.is_executing`. Includes a second Pod of its own on the same database, and each
   // statement of a killed executor that can still commit.
   std::vector<Executor> other_executors = {};
   Authorization authorization = {};  // Set only if the step marks it or admits its Job.
   bool is_credited = false;  // The step attributes a schema's state to it, in status.applied.
-  Effect effect = {};        // Set only if it has an outcome after the step, or is credited.
+  // With `is_credited`: that record has another plan, artifact or database than it had.
+  bool is_misdescribed = false;
+  Effect effect = {};  // Set only if it has an outcome after the step, or is credited.
 
   // The step deletes its Job or Pod, or changes one other than by a TTL. Garbage collection counts
   // only if the executor is running, and no user has deleted or detached its Job.
@@ -130,6 +137,18 @@ struct Operation {
 
   DroppedJob dropped_job = {};
   Announced announced = {};
+};
+
+// An approval that a step stores.
+struct Approval {
+  std::string sender = {};    // The user who has sent it.
+  std::string approver = {};  // The user whom it names.
+};
+
+// A schema across one write of the operator.
+struct Attribution {
+  bool sets_applied = false;  // status.applied gets a new value.
+  bool had_proof = false;
 };
 
 // A resource that no pass is about to change.

@@ -11,6 +11,7 @@
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
 #include "sim/state/actor.h"
+#include "sim/users/users.h"
 
 namespace model::guarantees {
 namespace {
@@ -147,6 +148,17 @@ bool ChangesApplied(const ResourceView& was, const ResourceView& is) {
   if (was.schema == nullptr || is.schema == nullptr || !is.schema->status().has_applied())
     return false;
   return !SameMessage(was.schema->status().applied(), is.schema->status().applied());
+}
+
+// Only the plan has the artifact's digest, so that is not compared once the plan is deleted.
+bool Describes(const api::AppliedRecord& record, const sim::World& world,
+               const OperationTruth& apply) {
+  const auto* plan =
+      world.Get<api::PtahSchemaPlan>(apply.resource.namespace_, record.plan_ref().name());
+  const bool plan_exists = plan != nullptr && plan->metadata().uid() == apply.plan_uid;
+  if (plan_exists && record.artifact_digest() != plan->spec().artifact_digest()) return false;
+  return record.plan_ref().uid() == apply.plan_uid && apply.database >= 0 &&
+         record.target_identity_digest() == world.truth.databases[apply.database]->identity_digest;
 }
 
 // Returns the ID of the operation that repeats a statement in this step, or null.
@@ -362,6 +374,7 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
                                operation.resource == (*step.before.truth.lasting_failure)->resource;
     facts.is_asked_again = unseen->is_asked_again;
   }
+  facts.leaves_its_plan = facts.sends_sql && HasLeftItsPlan(step.after, operation);
   facts.strays = operation.sent_sql_elsewhere && !earlier.sent_sql_elsewhere;
 
   const bool is_dispatch_step =
@@ -377,6 +390,8 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
                               (facts.was.is_unresolved && !facts.is.is_unresolved);
     if (loses_record && step.write != nullptr) AddEndOfRecord(step, was, is, facts);
     facts.is_credited = facts.was.has_proof && ChangesApplied(was, is);
+    facts.is_misdescribed =
+        facts.is_credited && !Describes(is.schema->status().applied(), step.before, operation);
   }
   if (facts.is.outcome != Outcome::kNoneOrUnknown || facts.is_credited)
     facts.effect = EffectOf(operation, ViewOf(new_owner));
@@ -413,6 +428,30 @@ Readiness ObserveReadiness(const SentWrite& write) {
       absl::c_any_of(*write.world_before->truth.found_releases,
                      [&](const sim::FoundRelease& found) { return IsTheSame(found, wanted); });
   return facts;
+}
+
+Attribution ObserveAttribution(const SentWrite& write) {
+  const ResourceView was = ViewOf(write.before);
+  return {.sets_applied = ChangesApplied(was, ViewOf(write.after)),
+          .had_proof = was.proof != nullptr};
+}
+
+std::vector<Approval> ObserveApprovals(const sim::World& before, const sim::WorldStep& step,
+                                       const sim::World& after) {
+  std::vector<Approval> approvals;
+  if (!step.Is(sim::Act::kApprove) && !step.Is(sim::Act::kApproveAsAnother)) return approvals;
+  for (const sim::Entry& entry : after.objects) {
+    const sim::StoredObject& object = *entry.object;
+    if (before.Find(object.key) != nullptr) continue;
+    if (object.key.kind == api::Kind::kPtahSchemaApproval) {
+      approvals.push_back(
+          {sim::UserOf(step), object.As<api::PtahSchemaApproval>().spec().approver().username()});
+    } else if (object.key.kind == api::Kind::kPtahMigrationApproval) {
+      approvals.push_back({sim::UserOf(step),
+                           object.As<api::PtahMigrationApproval>().spec().approver().username()});
+    }
+  }
+  return approvals;
 }
 
 ResourceView ResourceAt(const sim::World& world, const api::Key& key) {

@@ -43,8 +43,13 @@ Operation Observe(const Transition& step, const sim::OperationTruth& operation);
 // Requires a view that is not empty.
 IdleResource ObserveIdle(const ResourceView& view);
 
-// Requires a stored update of a PtahSchema or PtahMigration.
+// These require a stored update of a PtahSchema or PtahMigration.
 Readiness ObserveReadiness(const SentWrite& write);
+Attribution ObserveAttribution(const SentWrite& write);
+
+// Returns the approvals that a user's `step` has stored.
+std::vector<Approval> ObserveApprovals(const sim::World& before, const sim::WorldStep& step,
+                                       const sim::World& after);
 
 // Returns an empty view if there is no such resource.
 ResourceView ResourceAt(const sim::World& world, const lifecycle::api::Key& key);

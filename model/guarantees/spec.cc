@@ -35,8 +35,17 @@ bool GetsItsJob(const Operation& run) {
   return run.is.is_apply && !run.was.has_job && run.is.has_job;
 }
 
-bool Dispatches(const Operation& run) {
-  return GetsItsJob(run) || (run.is.is_apply && !IsDispatched(run.was) && IsDispatched(run.is));
+bool BeginsDispatch(const Operation& run) {
+  return run.is.is_apply && !IsDispatched(run.was) && IsDispatched(run.is);
+}
+
+bool Dispatches(const Operation& run) { return BeginsDispatch(run) || GetsItsJob(run); }
+
+// An edit that follows the mark is too late to stop the Apply.
+Implication IsStillWanted(const Operation& run) {
+  const Authorization& grounds = run.authorization;
+  return {.premise = BeginsDispatch(run),
+          .conclusion = !grounds.is_suspended && !grounds.spec_names_another_release};
 }
 
 Implication PolicyAllowsIt(const Operation& run) {
@@ -55,6 +64,10 @@ Implication HasAVerifiedPlan(const Operation& run) {
 
 Implication RunsOnThePlannedDatabase(const Operation& run) {
   return {.premise = run.sends_sql || run.strays, .conclusion = !run.strays};
+}
+
+Implication RunsOnlyItsPlan(const Operation& run) {
+  return {.premise = run.sends_sql, .conclusion = !run.leaves_its_plan};
 }
 
 // --- one-executor-per-realm ---
@@ -177,6 +190,10 @@ Implication CreditIsTrue(const Operation& run) {
           .conclusion = Describes(Outcome::kApplied, run.effect) && !run.effect.sent_sql_elsewhere};
 }
 
+Implication CreditDescribesTheRun(const Operation& run) {
+  return {.premise = run.is_credited, .conclusion = !run.is_misdescribed};
+}
+
 // --- recovery-ends: the ways of asking for a person ---
 
 // An approval of an outdated plan is not what the resource needs.
@@ -232,6 +249,13 @@ bool Overlap(const Target& one, const Target& other) {
   return one.realm == other.realm || (one.database >= 0 && one.database == other.database);
 }
 
+bool NamesItsSender(const Approval& approval) { return approval.approver == approval.sender; }
+
+// The proof is the record of the run, and CreditIsTrue judges that run.
+Implication OnlyARunIsCredited(const Attribution& schema) {
+  return {.premise = schema.sets_applied, .conclusion = schema.had_proof};
+}
+
 Implication LeavesNoFinalizer(const IdleResource& resource) {
   return {.premise = !resource.has_record, .conclusion = !resource.has_finalizer};
 }
@@ -268,17 +292,23 @@ std::span<const Guarantee> Guarantees() {
                    {"not again", RunsAgainOnlyIfAsked,
                     "{id} repeated an Apply whose effect no reading shows, without being asked"}}},
 
-      {.name = "sql-is-authorized",
+      {.name = "sql-is-authorized",  // With NamesItsSender.
        .headline = "no SQL runs without authorization",
-       .sentence = "An Apply is dispatched only if the resource's policy allows its plan, with an "
-                   "unused approval of that plan if the policy requires one. It gets a Job only if "
-                   "the plan exists and its artifact has passed verification. Its SQL goes only to "
-                   "the database that the plan is for.",
-       .clauses = {{"policy", PolicyAllowsIt, "{id} was dispatched against the policy"},
+       .sentence = "An Apply is dispatched only for the release that the spec names, and not while "
+                   "the resource is suspended. The policy must allow its plan. If the policy "
+                   "requires an approval, that names the plan and the user who sent it, is unused, "
+                   "and comes from a user who may approve. The Apply gets a Job only if the plan "
+                   "exists and its artifact has passed verification. It sends only the plan's "
+                   "SQL, and only to the database that the plan is for.",
+       .clauses = {{"wanted", IsStillWanted,
+                    "{id} was dispatched although the spec is suspended or names another release"},
+                   {"policy", PolicyAllowsIt, "{id} was dispatched against the policy"},
                    {"approval", IsApproved, "{id} was dispatched without a valid approval"},
                    {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"},
                    {"database", RunsOnThePlannedDatabase,
-                    "{id} sent SQL to another database than the one that its plan is for"}}},
+                    "{id} sent SQL to another database than the one that its plan is for"},
+                   {"sequence", RunsOnlyItsPlan,
+                    "{id} ran a file that its plan lacks, or ran the files in another order"}}},
 
       {.name = "one-executor-per-realm",
        .headline = "two executors never change one database at once",
@@ -321,11 +351,12 @@ std::span<const Guarantee> Guarantees() {
                    {"never neither", NeverNeither,
                     "neither the claim of {id} nor its outcome is stored"}}},
 
-      {.name = "status-is-true",  // With ReadyIsTrue.
+      {.name = "status-is-true",  // With ReadyIsTrue and OnlyARunIsCredited.
        .headline = "a recorded outcome and Ready are true",
-       .sentence = "A recorded outcome is unknown, or agrees with what the executor did. If Ready "
-                   "is True and the observed generation is N, a reading has found N's release in "
-                   "N's database.",
+       .sentence = "A recorded outcome is unknown, or agrees with what the executor did. "
+                   "`status.applied` names the plan, artifact and database of a run that "
+                   "completed. If Ready is True and the observed generation is N, a reading has "
+                   "found N's release in N's database.",
        .clauses = {{"outcome", OutcomeIsTrue,
                     "the recorded outcome of {id} is not what its executor did"},
                    {"database", OutcomeIsOfThePlannedDatabase,
@@ -333,7 +364,9 @@ std::span<const Guarantee> Guarantees() {
                    {"files", ListsItsFiles,
                     "the record of {id} lists other files than those that it applied"},
                    {"credit", CreditIsTrue,
-                    "status.applied names {id}, which did not complete on its plan's database"}}},
+                    "status.applied names {id}, which did not complete on its plan's database"},
+                   {"description", CreditDescribesTheRun,
+                    "status.applied has another plan, artifact or database than {id} had"}}},
 
       {.name = "recovery-ends",  // HasRecovered.
        .headline = "once faults stop, a resource is in sync, is gone, or asks for a person",

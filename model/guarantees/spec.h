@@ -40,8 +40,12 @@ std::span<const Guarantee> Guarantees();
 // The part of nothing-is-left-in-silence that must hold whenever a resource goes idle.
 Implication LeavesNoFinalizer(const IdleResource& resource);
 
-// The part of status-is-true that must hold at each write to a resource.
+// The part of sql-is-authorized that must hold whenever a user approves.
+bool NamesItsSender(const Approval& approval);
+
+// The parts of status-is-true that must hold at each write to a resource.
 Implication ReadyIsTrue(const Readiness& resource);
+Implication OnlyARunIsCredited(const Attribution& schema);
 
 // The predicate of recovery-ends, which must hold eventually, and its first alternative.
 bool HasRecovered(const Recovery& resource);

@@ -50,6 +50,25 @@ TEST(SpecTest, AMarkNeedsThePolicyAndItsApproval) {
   EXPECT_EQ(Failures(run), "");
 }
 
+TEST(SpecTest, AMarkNeedsASpecThatStillWantsThePlan) {
+  const auto mark = [](Authorization grounds) {
+    grounds.policy_allows_plan = true;
+    return Failures({.was = kClaimed, .is = kMarked, .authorization = grounds});
+  };
+  EXPECT_EQ(mark({}), "");
+  EXPECT_EQ(mark({.is_suspended = true}), "sql-is-authorized/wanted");
+  EXPECT_EQ(mark({.spec_names_another_release = true}), "sql-is-authorized/wanted");
+}
+
+TEST(SpecTest, AnApplyRunsOnlyItsPlan) {
+  EXPECT_EQ(Failures({.sends_sql = true, .leaves_its_plan = true}), "sql-is-authorized/sequence");
+}
+
+TEST(SpecTest, AnApprovalNamesItsSender) {
+  EXPECT_TRUE(NamesItsSender({.sender = "alice", .approver = "alice"}));
+  EXPECT_FALSE(NamesItsSender({.sender = "alice", .approver = "bob"}));
+}
+
 TEST(SpecTest, AJobAlsoNeedsAVerifiedPlan) {
   const auto create = [](Authorization grounds) {
     return Failures({.was = kMarked, .is = kCreated, .authorization = grounds});
@@ -213,6 +232,15 @@ TEST(SpecTest, AnOutcomeStaysTrueWhenMoreSqlRuns) {
       Failures(
           {.was = kFailed, .is = kFailed, .sends_sql = true, .effect = {.has_left_a_part = true}}),
       "status-is-true/outcome");
+}
+
+TEST(SpecTest, AppliedDescribesARunThatCompleted) {
+  Operation run = {.is_credited = true, .effect = {.has_completed = true}};
+  EXPECT_EQ(Failures(run), "");
+  run.is_misdescribed = true;
+  EXPECT_EQ(Failures(run), "status-is-true/description");
+  EXPECT_TRUE(OnlyARunIsCredited({.sets_applied = true, .had_proof = true}).Holds());
+  EXPECT_FALSE(OnlyARunIsCredited({.sets_applied = true}).Holds());
 }
 
 TEST(SpecTest, ReadyNeedsAReadingOfItsReleaseAndDatabase) {

@@ -60,6 +60,25 @@ void JudgeReadiness(const CheckContext& context, Findings& findings) {
   });
 }
 
+void JudgeAttribution(const CheckContext& context, Findings& findings) {
+  const guarantees::Implication result =
+      guarantees::OnlyARunIsCredited(guarantees::ObserveAttribution(context.write));
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(), ": status.applied changes, although no run was proved");
+  });
+}
+
+void JudgeApprovals(const StepContext& context, Findings& findings) {
+  for (const guarantees::Approval& approval :
+       guarantees::ObserveApprovals(context.before, context.step, context.after)) {
+    findings.Expect(guarantees::NamesItsSender(approval), [&] {
+      return absl::StrCat(lifecycle::api::ShortName(context.step.target), ": an approval by ",
+                          approval.sender, " is stored as one by ", approval.approver);
+    });
+  }
+}
+
 }  // namespace
 
 void Judge(const guarantees::Transition& step, Findings& findings) {
@@ -122,7 +141,9 @@ std::vector<PropertyInfo> GuaranteedProperties() {
                               : "After each stored write and each step of any actor."});
     if (guarantee.name == "nothing-is-left-in-silence")
       properties.back().after_pass = {JudgeIdleResource};
-    if (guarantee.name == "status-is-true") properties.back().at_change = {JudgeReadiness};
+    if (guarantee.name == "sql-is-authorized") properties.back().at_step = {JudgeApprovals};
+    if (guarantee.name == "status-is-true")
+      properties.back().at_change = {JudgeReadiness, JudgeAttribution};
   }
   return properties;
 }

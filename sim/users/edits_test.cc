@@ -92,6 +92,19 @@ TEST(EditTest, SpecEditChangesGenerationAndLockTimeout) {
   EXPECT_EQ(at.Migration().spec().policy().lock_timeout_seconds(), 60);
 }
 
+TEST(EditTest, ThePolicyTightensStepByStep) {
+  Edited at;
+  auto next = std::make_shared<api::PtahMigration>(at.Migration());
+  next->mutable_spec()->mutable_policy()->set_apply(api::apply_policy::kAlways);
+  ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
+  at.world.person.Edit(Act::kTightenPolicy) = 3;
+  at.Take(Act::kTightenPolicy);
+  EXPECT_EQ(at.Migration().spec().policy().apply(), api::apply_policy::kOnApproval);
+  at.Take(Act::kTightenPolicy);
+  EXPECT_EQ(at.Migration().spec().policy().apply(), api::apply_policy::kNever);
+  EXPECT_FALSE(at.Offers(Act::kTightenPolicy));
+}
+
 TEST(EditTest, ReferenceEditSelectsAnotherArtifact) {
   Edited at;
   const api::PtahMigration before = at.Migration();

@@ -25,9 +25,9 @@ constexpr Act kHelp[] = {Act::kApprove,    Act::kAcknowledge,   Act::kResume,
                          Act::kEndSession, Act::kRestoreSecret};
 
 // Everyday disruptions, which are drawn more often.
-constexpr Act kEveryday[] = {
-    Act::kDelete, Act::kDeleteForeground, Act::kSuspend, Act::kEditSpec, Act::kUpgrade,
-    Act::kReboot, Act::kDeleteJob,        Act::kDrift,   Act::kRepair,   Act::kUndo};
+constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspend, Act::kEditSpec,
+                             Act::kUpgrade, Act::kTightenPolicy,    Act::kReboot,  Act::kDeleteJob,
+                             Act::kDrift,   Act::kRepair,           Act::kUndo};
 
 constexpr Act kCorrections[] = {Act::kPushTag, Act::kShipCorrection, Act::kRevertRelease,
                                 Act::kUndo};
