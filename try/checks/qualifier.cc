@@ -7,27 +7,32 @@ namespace {
 
 constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kVaries, "varies",
-     "One of seven healthy runs with other orders or entropy lacks the difference, or they show "
-     "three values."},
+     "The difference also occurs without faults. Stopgap makes seven runs with other orders of "
+     "events and other random numbers. One of them agrees with the failing run, or they show "
+     "three different values."},
     {Qualifier::kLongerRun, "longer-run",
-     "A run without faults that stays in the step as long lacks the difference."},
+     "Only the passing of time causes the difference. A run without faults that stays in the "
+     "step as long agrees with the failing run."},
     {Qualifier::kOtherPath, "other-path",
-     "One of these lacks the difference: a run in which the controller is down throughout the "
-     "early steps, the old version, or an upgrade at a convergence point."},
+     "The controller never saw an intermediate state. After `early-step`, a run that keeps the "
+     "controller down during those steps agrees with the failing run. After an upgrade, the old "
+     "version agrees, or an upgrade while it is idle does."},
     {Qualifier::kAfterRestart, "after-restart",
-     "The run with a restart after each step that needs one lacks the difference."},
+     "The reference run leaves a step unfinished until a restart, and a run with that restart "
+     "agrees with the failing run."},
     {Qualifier::kNeverRepaired, "never-repaired",
-     "The other actor's write also leaves an error if it is made at convergence."},
+     "Another actor has deleted or edited a child, and the controller does not repair that even "
+     "if it happens while the cluster is idle."},
     {Qualifier::kUnfinished, "unfinished",
-     "The object or value did not exist at the last convergence point."},
+     "The object or value is new: it did not exist when the cluster last converged."},
     {Qualifier::kDuplicate, "duplicate",
-     "A deleted object is unfinished, and has a generated name."},
+     "The deleted object is `unfinished`, and has a generated name."},
     {Qualifier::kStartedPods, "started-pods",
      "A `duplicate` owns a Pod, directly or not, or is a Pod that has started."},
     {Qualifier::kEstablished, "established", "The object existed before the step."},
     {Qualifier::kEarlyDeletion, "early-deletion",
-     "The user deleted something before the system had converged, or went on before a deletion had "
-     "converged."},
+     "The user deleted an object before the cluster had converged, or took the next step before "
+     "a deletion had finished."},
     {Qualifier::kStateless, "stateless",
      "A rolled or deleted object runs Pods without a claim or a Secret, or goes together with such "
      "an object. This never holds for the deletion of a StatefulSet, or of an owner after the user "
@@ -38,35 +43,41 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kFalseCondition, "false-condition",
      "A condition is false in one run, and absent from the other."},
     {Qualifier::kRevision, "revision",
-     "The value counts or lists the states that the controller has seen."},
+     "The value counts or lists the states that the controller has seen, such as a revision "
+     "number."},
     {Qualifier::kCumulative, "cumulative",
-     "Each further fault moves the value on, and nothing else follows from that."},
+     "The value records faults, such as a count of retries. Each further fault changes it again, "
+     "and does no other harm."},
     {Qualifier::kReordered, "reordered", "The same values come in another order."},
     {Qualifier::kFailover, "failover",
-     "A healthy run that stops a real Pod has the difference too, or such runs show three values."},
+     "The difference also follows a successful failover. A run that stops a real Pod and "
+     "recovers has it too, or such runs show three different values."},
     {Qualifier::kMoved, "moved",
-     "A difference with `failover` vanishes if Pods and objects with alike names have no "
-     "identity."},
+     "A `failover` has only moved a role to another Pod. For example, `db-1` has the label that "
+     "`db-0` has in the reference run."},
     {Qualifier::kByFault, "by-fault",
-     "The write that begins the violation is the fault, or Kubernetes' own reaction to it."},
+     "The fault itself has broken the invariant, or Kubernetes' own reaction to the fault has."},
     {Qualifier::kUndoneStep, "undone-step",
-     "In the reference run, the step that is taken back has this effect too."},
+     "The user has taken a step back, and that step has the same effect in the reference run."},
     {Qualifier::kBuiltInRollout, "built-in-rollout",
-     "A built-in workload stops the Pod by its own rules."},
+     "Kubernetes' own rollout has stopped the Pod, as in a StatefulSet's rolling update."},
     {Qualifier::kStillWanted, "still-wanted",
-     "After `deleted-inputs`, the reference run keeps the object, and a sample too."},
+     "The fault `deleted-inputs` has deleted an object that may still be in use: the reference "
+     "run keeps both that object and a sample."},
     {Qualifier::kNamesPod, "names-pod",
      "The object, command or entry has the name or the address of a long-running Pod. After a "
      "fault of Pods or nodes, that must be a Pod that the fault has hit."},
     {Qualifier::kKeptData, "kept-data",
-     "A claim is deleted, and one whose name differs only in a number remains."},
+     "A volume claim is deleted, but one whose name differs only in a number remains."},
     {Qualifier::kNoCopy, "no-copy",
-     "The fault has taken all Pods of a group, and none of them mounts a claim."},
+     "The fault has taken all Pods of a group, and none of them mounts a volume claim."},
     {Qualifier::kReportedFailure, "reported-failure",
-     "The fault has ended one-off work for good, and a sample has the condition `Failed`."},
+     "The fault has made a Job or a one-off Pod fail for good, and a sample has the condition "
+     "`Failed`."},
     {Qualifier::kNewStatus, "new-status",
-     "The fault has ended one-off work for good, and a sample's status has a text that the "
-     "reference run lacks. It neither claims success nor has the condition `Failed`."},
+     "The fault has made a Job or a one-off Pod fail for good, and a sample has a new text in "
+     "its status, such as `phase: Error`. The sample neither claims success nor has the "
+     "condition `Failed`."},
 });
 
 constexpr bool IsIndexedByQualifier() {

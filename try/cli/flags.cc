@@ -59,7 +59,8 @@ void AddTry(const Parser& parser, Invocation& parsed) {
        "outcome differs from that of the reference run, which has none of these faults. It also "
        "lets Pods, nodes and the API server fail, and reports a bug if the application does not "
        "recover.",
-       "A pass also needs evidence that the reference run succeeded; see `stopgap check --help`.",
+       "A passing verdict also needs evidence that the reference run succeeded; see `stopgap "
+       "check --help`.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
@@ -78,16 +79,15 @@ void AddTry(const Parser& parser, Invocation& parsed) {
   AddSettings(command, options.flags);
 
   command.StartGroup("Execution");
-  command.AddNumber(
-      "--parallel", options.parallel, 1, 64,
-      "Maximum number of control planes to run at once (default: one per core, up to 4)");
+  command.AddNumber("--parallel", options.parallel, 1, 64,
+                    "Maximum number of sandboxes to run at once (default: one per core, up to 4)");
   command
       .AddText("--shard", "K/N", options.shard,
                "Run only shard K of N; combine the --json files with `stopgap merge`")
       .Excludes("--accept");
   command.AddNumber("--max-runs", options.runs_max, 1, 1'000'000,
-                    "Execute only this many of the planned runs, such as 60 for a pull request; no "
-                    "finding is a pass");
+                    "Execute only this many of the planned runs, such as 60 for a pull request. "
+                    "Exits with 0 if they show no bug");
   command.AddDuration(
       "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
       "Inject no more faults after this much real time, and list those left untested");
@@ -127,13 +127,12 @@ void AddInit(const Parser& parser, Invocation& parsed) {
 void AddCheck(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "check",
-      {"For each workload, prints the kinds that the controller writes and the size of the plan. "
-       "It "
-       "saves that run's log, objects, Events and an HTML trace. As with `try`, a controller's "
-       "command may follow --.",
-       "A pass needs evidence that the workload succeeded: a true and current Ready, Available, "
-       "Succeeded or Complete condition, or `expect`. Without it, this prints the state that each "
-       "resource reached. If that is success, run it again with --confirm.",
+      {"For each workload, makes the reference run, which has no faults. Prints the kinds that "
+       "the controller writes, and how many runs `try` would make. Saves the log, the objects, "
+       "the Events and an HTML trace. As with `try`, a controller's command may follow --.",
+       "A passing verdict needs evidence that the workload succeeded: a true and current Ready, "
+       "Available, Succeeded or Complete condition, or `expect`. Without it, this prints the "
+       "state that each resource reached. If that is success, repeat the command with --confirm.",
        "Exit codes: 0 ready for `try`; 2 invalid input, or the controller fails; 3 inconclusive."});
   auto& options = command.Bind<try_::CheckOptions>(parsed);
   command.TakeCommandLine(options.test.command);

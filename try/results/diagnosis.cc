@@ -33,7 +33,7 @@ std::string CreationsText(const RunRecord& run) {
   if (names_by_kind.empty() && changes_application)
     return "the controller created no object, but the state outside the cluster has changed";
   if (names_by_kind.empty())
-    return "warning: the controller created nothing; if it should have, a pass would test little";
+    return "warning: the controller created nothing; if it should have, faults will test little";
   std::vector<std::string> counts;
   for (const auto& [kind, names] : names_by_kind)
     counts.push_back(absl::StrCat(kind, " (", names.size(), ")"));

@@ -198,7 +198,7 @@ type Campaign struct {
 	Apply []string `protobuf:"bytes,11,rep,name=apply" json:"apply,omitempty"`
 	// The user's changes. Each follows the convergence of the one before it.
 	Steps []*Step `protobuf:"bytes,12,rep,name=steps" json:"steps,omitempty"`
-	// Inject each fault at every write instead of the first and last of its group. Also inject any
+	// Inject each fault at every write instead of only some of the similar ones. Also inject any
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
@@ -223,7 +223,7 @@ type Campaign struct {
 	StatesMax *uint32 `protobuf:"varint,24,opt,name=states_max,json=statesMax,def=2000" json:"states_max,omitempty"`
 	// The number of further runs with which to judge the differences of one run, at most.
 	//
-	// A difference that needs more stays unconfirmed, and prevents a pass.
+	// A difference that needs more stays unconfirmed, and prevents a passing verdict.
 	JudgingRunsMax *uint32 `protobuf:"varint,28,opt,name=judging_runs_max,json=judgingRunsMax,def=16" json:"judging_runs_max,omitempty"`
 	// CEL expressions that must hold after every write.
 	Invariant []string `protobuf:"bytes,30,rep,name=invariant" json:"invariant,omitempty"`
@@ -298,7 +298,7 @@ type Campaign struct {
 	// A shell command that prints the dependency's state, which is then compared between runs.
 	DependencyDump *string `protobuf:"bytes,64,opt,name=dependency_dump,json=dependencyDump" json:"dependency_dump,omitempty"`
 	// A shell command that restores that state from standard input, in a dependency that has just
-	// started. By default, Stopgap restores it by repeating the history.
+	// started. By default, Stopgap restores it by repeating the run that led to it.
 	DependencyRestore *string `protobuf:"bytes,65,opt,name=dependency_restore,json=dependencyRestore" json:"dependency_restore,omitempty"`
 	// Runs this machine's PostgreSQL as the `dependency`. `{}` selects the defaults.
 	Postgres *Postgres `protobuf:"bytes,80,opt,name=postgres" json:"postgres,omitempty"`
@@ -1459,7 +1459,7 @@ func (*Image_Directory) isImage_Source() {}
 
 // A program that uses the application, and reaches Services and Pods by their names.
 //
-// All clients of a history share the directory `$CLIENT_DIR`.
+// All clients of a run share the directory `$CLIENT_DIR`.
 type Client struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A command for `sh -c`, which may take five minutes of virtual time.
