@@ -1,4 +1,4 @@
-// Tests the rules in docs/internals/api-server.md, section by section.
+// Tests the behaviour of the simulated API server. See: docs/internals/api-server.md.
 
 #include "sim/apiserver/api_server.h"
 
