@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Programs inherit only the variables of the following lists. Keep docs/try/sandbox.md in step with them.
+// Programs inherit only the variables of the following lists.
 var (
 	preferences = []string{"TMPDIR", "USER", "LOGNAME", "TZ", "LANG", "LC_ALL", "LC_CTYPE", "PYENV_VERSION"}
 	// SearchPaths hold lists of directories or archives.
