@@ -38,6 +38,12 @@ def test_the_site_has_reports_diagrams_and_a_search(site, chromium):
         assert count(".mermaid [aria-roledescription=error]") == 0, page
         assert browser.page_width(chromium, 375) == 375, page
 
+    chromium.get((site / "docs/lifecycle/troubleshooting.html").as_uri())
+    assert browser.page_width(chromium, 375) == 375
+    assert chromium.execute_script(
+        "return Math.max(...[...document.querySelectorAll('td')].map("
+        "cell => cell.getBoundingClientRect().right))") <= 375
+
     chromium.get((site / "index.html").as_uri() + "?search=blame")
     programs.wait_until(lambda: count("#mdbook-searchresults a"))
     assert count("#mdbook-searchresults a[href*='gate/debug.html']") > 0

@@ -159,7 +159,7 @@ def build(tree, book, stopgap):
                        MDBOOK_LOG="warn", RUST_LOG="warn")
     (book / "book.toml").touch()
     run(["mdbook-mermaid", "install", book], env=environment)  # Writes mermaid.min.js.
-    for name in ("book.toml", "diagrams.js", "site.css"):
+    for name in ("book.toml", "diagrams.js", "site.css", "tables.js"):
         shutil.copyfile(HERE / name, book / name)
     run(["mdbook", "build", book], env=environment)
     return broken_links(book / "site")
