@@ -22,11 +22,11 @@ Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
 void AddGate(const Parser& parser, Invocation& parsed) {
   const Command command =
       AddCommand(parser, "gate",
-                 {"The gate runs each scenario in a deterministic simulator, injects a stop (a "
-                  "controller crash) before and after every durable write, and checks the "
-                  "properties in docs/gate/properties.md. A window is the interval between two "
-                  "durable writes. It is readable if, after a stop there, the next pass (one "
-                  "Reconcile call) draws the right conclusion from the stored state.",
+                 {"The gate runs each scenario in a deterministic simulator, crashes the operator "
+                  "before and after every durable write, and checks the properties in "
+                  "docs/gate/properties.md. A crash window is the gap between two durable writes. "
+                  "It is readable if an operator that restarts there draws only true conclusions "
+                  "from the stored objects.",
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
                   "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
                   "convention has changed, or a checked-in document or regression schedule is "
@@ -54,7 +54,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   AddFaultsMax(command, options.faults_max).Excludes("--exhaustive");
   command
       .AddSwitch("--quick", options.quick,
-                 "Stop before and after every kind of write, but inject only a sample of the other "
+                 "Crash before and after every kind of write, but inject only some of the other "
                  "faults, and replay no regressions")
       .Excludes("--exhaustive")
       .Excludes("--faults-max");
@@ -127,7 +127,7 @@ void AddTable(const Parser& parser, Invocation& parsed) {
        "was reached or a worker died; 4 with --check, a checked-in table is out of date."});
   auto& options = command.Bind<gate::TableOptions>(parsed);
   command.AddSwitch("--all", options.all,
-                    "Add readings, every other write, user actions and counts");
+                    "Add read-only operations, every other write and user actions");
   command.AddText("--format", "FORMAT", options.format, "markdown, html or json")
       .OneOf({"markdown", "html", "json"});
   command
@@ -151,7 +151,7 @@ void AddTable(const Parser& parser, Invocation& parsed) {
 void AddExplain(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(parser, "explain", {"Exit codes: 0 success; 2 unknown name."});
   command.AddArguments("NAME", command.Bind<gate::ExplainOptions>(parsed).words,
-                       "A term, property, assumption, durable write, rule, verdict or scenario");
+                       "A term, property, assumption, durable write, lifecycle rule or scenario");
 }
 
 }  // namespace

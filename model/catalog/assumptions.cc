@@ -29,8 +29,9 @@ constexpr AssumptionInfo kAssumptions[] = {
      .protects = "sql-runs-once one-executor-per-realm operator-stops-no-executor"},
     {.assumption = sim::Assumption::kSessionsHoldTheDatabaseLock,
      .name = "sessions-hold-the-database-lock",
-     .statement = "Every executor, and every person who repairs a run, takes the database lock "
-                  "before looking at the database. The session that sends the SQL holds that lock.",
+     .statement = "Every executor, and every person who repairs a migration, takes the database "
+                  "lock before looking at the database. The session that sends the SQL holds that "
+                  "lock.",
      .faults = "world { orphaned_statements: true }",
      .scenarios = "schema-orphan-replanned migration-orphan-undone schema-orphan-neighbour",
      .checked = "An executor is killed during each statement, wherever a Pod can be killed. The "
@@ -55,9 +56,9 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The connection fails after each statement, whether or not it committed "
                 "(schema-commit-lost, migration-commit-lost). A schema does not need the "
                 "assumption, because it treats every failed Apply as unknown.",
-     .without = "The run is recorded as failed, and the record omits a file that it applied or "
+     .without = "The Apply is recorded as failed, and the record omits a file that it applied or "
                 "partly applied.",
-     .why = "The executor's report is the only source of a run's outcome.",
+     .why = "The executor's report is the only source of an Apply's outcome.",
      .protects = "status-is-true"},
     {.assumption = sim::Assumption::kRepairsCheckTheData,
      .name = "repairs-check-the-data",
@@ -82,7 +83,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "failure delay, applies again, and stops once it has recorded a success "
                 "(schema-no-effect-log-lost). A migration waits for an acknowledgment instead.",
      .without = "A schema's statement runs a second time.",
-     .why = "Neither the manager nor a reading can tell such a run from one that never started.",
+     .why = "Neither the manager nor a reading can tell such an Apply from one that never "
+            "started.",
      .mitigation = "Use the policy `OnApproval` for declarations that Ptah plans again after each "
                    "Apply, such as an index on `lower(varchar)`."},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
@@ -93,8 +95,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The namespace is deleted at any time. The resources go, the Lease is released or "
                 "left to expire, and no SQL runs twice or without authorization "
                 "(schema-namespace-deleted, migration-namespace-deleted).",
-     .without = "The executor is stopped, possibly halfway through a file. The Warning Event about "
-                "the run or its Lease cannot be stored in a terminating namespace.",
+     .without = "The executor is stopped, possibly halfway through a file. The Warning Event "
+                "about the Apply or its Lease cannot be stored in a terminating namespace.",
      .why = "The namespace controller deletes Pods directly, and no finalizer keeps the kubelet "
             "from stopping a deleted Pod.",
      .mitigation =
@@ -110,8 +112,8 @@ constexpr AssumptionInfo kAssumptions[] = {
          "it unless the deletion has begun. The Lease still excludes other Applies, and no SQL "
          "runs twice or without authorization (schema-deletion-forced, migration-deletion-forced, "
          "schema-deletion-forced-rival, migration-deletion-forced-rival).",
-     .without = "Garbage collection stops the executor. The run's outcome is not recorded, and its "
-                "Lease is left to expire.",
+     .without = "Garbage collection stops the executor. The Apply's outcome is not recorded, and "
+                "its Lease is left to expire.",
      .why = "The API server accepts no new finalizer once a deletion has begun.",
      .mitigation = "If a deletion takes long, read the resource's conditions. Remove the finalizer "
                    "only when no Pod of its Apply is left."},
@@ -124,8 +126,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "Applies, an unresolved run returns from its copy, and a deletion waits for an "
                 "owned Job (schema-restored, migration-restored, schema-status-lost-deleted, "
                 "migration-status-lost-deleted).",
-     .without = "The run's outcome is not recorded, its Job gets no TTL, and its Lease is left to "
-                "expire. If the resource is replaced under a new UID, garbage collection also "
+     .without = "The Apply's outcome is not recorded, its Job gets no TTL, and its Lease is left "
+                "to expire. If the resource is replaced under a new UID, garbage collection also "
                 "stops the executor.",
      .why = "The operator's documentation stores a claim only in status.",
      .mitigation = "Include status in backups."},
@@ -135,8 +137,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                   "still write, or while a paused manager is about to create it.",
      .faults = "person { what: 'delete-lease' } world { rival_rounds: 1 }",
      .scenarios = "schema-lease-deleted migration-lease-taken",
-     .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "
-                "recorded as unknown, and all other operations still exclude each other "
+     .checked = "The Lease is deleted at any time, except under such a paused manager. The Apply "
+                "is recorded as unknown, and all other operations still exclude each other "
                 "(schema-lease-deleted, migration-lease-taken).",
      .without = "Two executors change the database at once, and can apply the same SQL twice. A "
                 "schema may credit its Apply although the earlier holder wrote after it, and a "
@@ -192,12 +194,12 @@ constexpr AssumptionInfo kAssumptions[] = {
                   "of that plan's Apply.",
      .faults = "person { what: 'repoint' } world { other_database: true }",
      .scenarios = "schema-approved migration-approved",
-     .checked = "The Secret is repointed at any time. A run that reaches another database is "
+     .checked = "The Secret is repointed at any time. An Apply that reaches another database is "
                 "recorded as uncertain, and an edit of the spec never takes a plan there "
                 "(schema-repointed, migration-approved-then-repointed).",
      .without = "SQL that was approved for one database runs on another.",
      .why = "The kubelet reads the Secret when the Pod starts. The operator's documentation "
-            "compares the databases only afterwards, in the run's report.",
+            "compares the databases only afterwards, in the executor's report.",
      .mitigation = "Put a new URL into a new Secret, and name that Secret in the spec."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
@@ -232,8 +234,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .scenarios = "schema-always",
      .checked = "An outdated CRD drops `dispatchStarted`. The manager notices, and creates no Job "
                 "(schema-old-definition, migration-old-definition).",
-     .without =
-         "The write that replaces a claim by its record stores neither, so the run is forgotten.",
+     .without = "The write that replaces a claim by its record stores neither, so the Apply is "
+                "forgotten.",
      .why = "The API server drops an unknown field, and stores the rest of the write before the "
             "manager can see that.",
      .mitigation = "Install a release's CRDs before its manager.",
@@ -243,9 +245,9 @@ constexpr AssumptionInfo kAssumptions[] = {
      .statement = "Each Warning Event that a manager sends reaches the resource's users.",
      .faults = "faults_max: 2",
      .scenarios = "migration-unknown-then-deleted",
-     .checked = "A Warning precedes the write that gives up a run, a held Lease or a Job without a "
-                "TTL (no-run-is-forgotten, nothing-is-left-in-silence). Each pass names an "
-                "obstacle that keeps it from writing a status (recovery-ends).",
+     .checked = "A Warning precedes the write that gives up an Apply, a held Lease or a Job "
+                "without a TTL (no-run-is-forgotten, nothing-is-left-in-silence). Each pass names "
+                "an obstacle that keeps it from writing a status (recovery-ends).",
      .without = "A deleted resource takes its unresolved run with it, and a Lease stays held, "
                 "without anyone being told.",
      .why = "Kubernetes delivers Events on a best-effort basis, and keeps them for an hour by "

@@ -96,8 +96,8 @@ std::vector<PropertyInfo> RerunInvariants() {
        .risk = Risk::kMisreported,
        .definition = "Phases and condition reasons never determine dispatch, adoption, cleanup, "
                      "release or settlement.",
-       .check = "In a sample of states, a pass is rerun with all of them replaced and must reach "
-                "the same verdicts and cleanup. `Failed` is preserved because it controls retry "
+       .check = "In some states, a pass is rerun with all of them replaced and must reach the "
+                "same conclusions and cleanup. `Failed` is preserved because it controls retry "
                 "delays."},
       {.name = "memory-is-lost-in-a-crash",
        .level = Level::kInvariant,

@@ -537,7 +537,7 @@ std::vector<PropertyInfo> LeaseInvariants() {
       {.name = "lease-outlives-the-executor",
        .level = Level::kInvariant,
        .risk = Risk::kTwoAtOnce,
-       .definition = "A Lease lasts at least as long as the run that it protects.",
+       .definition = "A Lease lasts at least as long as the Apply that it protects.",
        .check = "Each write of an Apply's Lease covers `executionNotAfter`, plus two minutes for "
                 "a migration, which stops renewing when its claim is retired.",
        .at_write = {LeaseOutlivesTheExecutor}},

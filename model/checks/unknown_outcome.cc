@@ -204,7 +204,7 @@ std::vector<PropertyInfo> UnknownOutcomeInvariants() {
       {.name = "fault-free-outcome-is-known",
        .level = Level::kInvariant,
        .risk = Risk::kMisreported,
-       .definition = "A run without injected faults has a known outcome, unless an upgrade "
+       .definition = "Without injected faults, an Apply has a known outcome, unless an upgrade "
                      "changes the state version during it.",
        .check = "When an outcome is recorded in a fault-free schedule. Such an upgrade is not "
                 "counted as a fault if another resource needs it. Nor are a sidecar injector, "
@@ -214,10 +214,10 @@ std::vector<PropertyInfo> UnknownOutcomeInvariants() {
       {.name = "unknown-outcome-is-justified",
        .level = Level::kInvariant,
        .risk = Risk::kForgotten,
-       .definition = "Unless its resource was deleted or its inputs, binding or Lease changed, a "
-                     "run is not recorded as unknown while its create may be in flight, by a "
-                     "process that saw the create rejected, or if it is a migration's and has "
-                     "intact evidence of a definite outcome.",
+       .definition = "An Apply is not recorded as unknown while its create may be in flight, or "
+                     "by a process that saw the create rejected. Nor is a migration's Apply whose "
+                     "result can still be read. None of this applies if the resource was "
+                     "deleted, or if its inputs, binding or Lease changed.",
        .check = "Evidence is intact if the only Job and Pod are unmodified and the log is "
                 "readable. Jobs, Pods and logs can disappear at any time, so every other unknown "
                 "outcome is justified. `./stopgap witness SCENARIO unknown-outcome` shows two "

@@ -359,7 +359,7 @@ std::vector<PropertyInfo> WriteInvariants() {
        .level = Level::kInvariant,
        .kind = PropertyKind::kComparison,
        .risk = Risk::kUnforeseen,
-       .definition = "If a run with a stop or a failed request ends with the same outcome as the "
+       .definition = "If a run with a crash or a failed request ends with the same outcome as the "
                      "runs without that fault, it leaves the same stored facts.",
        .check =
            "Each fault of a pass is followed to the end of the run and through one refresh, so "

@@ -86,9 +86,9 @@ absl::string_view RiskText(Risk risk) {
     case Risk::kHalfApplied:
       return "a change may be left half applied";
     case Risk::kForgotten:
-      return "a run's outcome may be lost";
+      return "an Apply's outcome may be lost";
     case Risk::kMisreported:
-      return "the status may misreport a run";
+      return "the status may misreport an Apply";
     case Risk::kStuck:
       return "a resource or its realm may be stuck forever";
     case Risk::kNoPause:

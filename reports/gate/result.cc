@@ -191,7 +191,7 @@ Result ResultOf(const GateReport& report) {
   Result result = NewResult(kGateCommand);
   result.set_verdict(report.verdict());
   constexpr char kQuick[] =
-      "This was a quick search, with only a sample of the faults and no regressions.";
+      "This was a quick search, with only some of the faults and no regressions.";
   result.set_headline(report.quick() ? absl::StrCat(HeadlineOf(report), " ", kQuick)
                                      : HeadlineOf(report));
   if (report.quick()) result.add_notes(kQuick);
@@ -212,7 +212,7 @@ Result ResultOf(const GateReport& report) {
     result.add_problems(absl::StrCat("known hole ", hole.name(), ": ", text));
   }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), result);
-  AddFigure("stops tried", stops, result);
+  AddFigure("crashes injected", stops, result);
   AddFigure("write faults", write_faults, result);
   AddFigure("states", states, result);
   if (report.has_canary()) {

@@ -249,7 +249,7 @@ std::string CoverageText(const model::CheckResult& result) {
     case engine::Ended::kFaultBound:
       return BoundText(result);
     case engine::Ended::kBudget:
-      return "a sample of the faults";
+      return "some of the faults";
     case engine::Ended::kStates:
       return kStateLimitReached;
     case engine::Ended::kMemory:

@@ -146,7 +146,7 @@ std::string GateVerdict(const GateReport& report) {
   for (const ScenarioReport& scenario : report.scenarios()) scripts += scenario.scripts_skipped();
   if (scripts > 0)
     absl::StrAppend(&line, "; skipped ", Plural(scripts, "what-if script"), " for other designs");
-  if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for more)";
+  if (report.quick()) line += " (quick: only some of the faults; run `gate` for more)";
   return line;
 }
 
@@ -438,7 +438,7 @@ std::string LimitsText(const GateReport& report) {
   if (!checks.empty()) {
     const std::string last = std::move(checks.back());
     checks.pop_back();
-    absl::StrAppend(&text, "This run did not check ", absl::StrJoin(checks, ", "),
+    absl::StrAppend(&text, "The gate did not check ", absl::StrJoin(checks, ", "),
                     checks.empty() ? "" : " or ", last, ". ");
   }
   return SummaryLine("limits", text + "See docs/gate/limits.md, and --verbose for the details.");
@@ -610,7 +610,7 @@ std::string ChangeText(const ChangeReport& change) {
 
 std::string ScenarioHeading() {
   return absl::StrFormat("%-9s  %-35s  %6s  %8s  %8s  %9s  %8s  %s\n", "family", "scenario",
-                         "writes", "stops", "states", "passes", "recovery", "verdict");
+                         "writes", "crashes", "states", "passes", "recovery", "verdict");
 }
 
 std::string ScenarioLine(const ScenarioReport& scenario) {

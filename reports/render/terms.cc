@@ -8,9 +8,9 @@ namespace reports {
 namespace {
 
 constexpr Term kTerms[] = {
-    {"accounted", "unaccounted", "said of a run of SQL whose result is recorded in the status"},
+    {"accounted", "unaccounted", "said of an Apply whose result is recorded in the status"},
     {"acknowledgment", "acknowledges acknowledged",
-     "a user's statement that a run with an unclear effect has been dealt with"},
+     "a user's statement that an Apply with an unclear effect has been dealt with"},
     {"artifact", "", "the schema or the SQL files of a release, in an OCI registry"},
     {"binding", "", "the record of the software versions that run a resource's SQL"},
     {"census", "", "the count of the resources that name one database"},
@@ -35,11 +35,11 @@ constexpr Term kTerms[] = {
     {"rotation", "rotates rotated",
      "the switch of a resource to new software versions after an upgrade"},
     {"settle", "settles settled unsettled settlement",
-     "to close a run's record, once the database was read or a user has decided"},
+     "to close an Apply's record, once the database was read or a user has decided"},
     {"snapshot", "", "the Pod template that the claim fixes before its Job is created"},
     {"spend", "spends spent", "to mark an approval as used, so that no other Apply can use it"},
     {"stage", "stages staged", "to note in the status that the Lease is still to be released"},
-    {"unresolved", "", "said of a migration's run whose effect is unknown or partial"},
+    {"unresolved", "", "said of a migration's Apply whose effect is unknown or partial"},
     {"Verify", "", "the read-only Job that checks a release's signature"},
     {"what-if", "", "a test script that edits a stored state and checks the operator's response"},
 };

@@ -36,8 +36,9 @@ constexpr ReferencePage kPropertiesPage = {
     "gate/properties.md", "Properties", "the declarations in `model/`",
     "A *guarantee* says what users rely on, under the [assumptions](assumptions.md). An "
     "*invariant* says how this design achieves it. A *convention* pins a detail, and a change of "
-    "it is no violation. See [how a run is judged](../internals/judging.md). The "
-    "[verdicts](#verdicts) at the end are the conclusions that a pass implies by its writes."};
+    "it is no violation. See [how a run is judged](../internals/judging.md). The [last "
+    "section](#verdicts) lists the conclusions that a pass, which is one `Reconcile` call, can "
+    "draw. A scenario names one as a goal with `verdict NAME`."};
 constexpr ReferencePage kAssumptionsPage = {
     "gate/assumptions.md", "Assumptions", "`model/catalog/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
@@ -45,16 +46,17 @@ constexpr ReferencePage kAssumptionsPage = {
     "Further conditions are [outside the model](limits.md#outside-the-model)."};
 constexpr ReferencePage kExemptionsPage = {
     "gate/exemptions.md", "Exemptions", "`model/guarantees/exemptions.cc`",
-    "A failed check is a violation, unless a row below covers that clause of the "
-    "[property](properties.md) for the operation in question. A row applies only while its "
-    "[assumption](assumptions.md) is in force, or in a [design](designs.md) that has its "
-    "window or hole. The default design has none. A hole still fails the gate: its rows only let "
-    "the search continue. `--verbose` counts what an assumption has excused."};
+    "No operator can keep every guarantee if a user breaks an [assumption](assumptions.md), for "
+    "example by removing its finalizer. This table lists the clauses of "
+    "[properties](properties.md) that may then fail, for the affected operation only. Any other "
+    "failure is a violation. The rows of a window or a hole apply only to [other "
+    "designs](designs.md). A hole still fails the gate: its rows only let the search continue."};
 constexpr ReferencePage kRulesPage = {
-    "lifecycle/rules.md", "Rules", "`model/catalog/rules.cc`",
-    "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
-    "name to find the code. The [overview](overview.md) shows how the rules fit together. A full "
-    "gate fails if a rule is never followed, unless it is exempt from coverage."};
+    "lifecycle/rules.md", "Lifecycle rules", "`model/catalog/rules.cc`",
+    "A lifecycle rule is one named decision of the manager or of the executor. The gate's reports "
+    "name the last rule that was followed. Search `lifecycle/` for its name to find the code. "
+    "The [overview](overview.md) shows how the rules fit together. A full gate fails if a rule is "
+    "never followed, unless it is exempt from coverage."};
 constexpr ReferencePage kWritesReferencePage = {
     "lifecycle/writes.md", "Durable writes", "`model/catalog/writes.cc` and `declared_writes.cc`",
     "These are all the changes that the controllers store. One request can match several entries. "
@@ -112,7 +114,7 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
   for (int at = 0; at < model::kVerdictCount; ++at) {
     const model::VerdictInfo& info = model::InfoOf(static_cast<model::Verdict>(at));
     names.push_back({.name = std::string(info.name),
-                     .kind = "a verdict of a pass",
+                     .kind = "a conclusion of a pass",
                      .definition = absl::StrCat("The pass ", info.write, "."),
                      .details = DetailsOf({{"sound if", info.sound_if}}),
                      .page = kPropertiesPage.path,

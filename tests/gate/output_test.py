@@ -31,7 +31,7 @@ def assert_is_a_summary_of_a_quick_gate(printed):
     assert len(printed.splitlines()) <= 19, printed
     assert max(map(len, printed.splitlines())) <= 100, printed
     for line in (r"searched: \d+ scenarios",
-                 r"limits: Most combinations of faults were not tried. This run did not check the "
+                 r"limits: Most combinations of faults were not tried. The gate did not check the "
                  r"regressions, the durable-write table.* See docs/gate/limits.md",
                  r"assumes: .* \d+ assumptions, such as .* `stopgap explain assumptions`"):
         assert re.search(line, " ".join(printed.split())), printed
@@ -60,7 +60,7 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
     formats = ("json", "junit", "sarif", "summary", "html")
     gate.report(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
     for name in formats:
-        assert "only a sample of the faults" in (gate.directory / name).read_text(), name
+        assert "only some of the faults" in (gate.directory / name).read_text(), name
     gate.report(2, "gate --quick --drop-assumption job-runs-once")
     assert "only one shard" in gate.report(0, "gate schema-always --shard 2/2 --json s")
 
