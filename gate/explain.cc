@@ -44,7 +44,7 @@ std::string Formatted(const reports::DefinedName& one) {
 bool HasGoal(const model::Scenario& scenario, const std::string& name) {
   return absl::c_linear_search(scenario.rules(), name) ||
          absl::c_linear_search(scenario.writes(), name) ||
-         absl::c_linear_search(scenario.reaches(), "verdict " + name);
+         absl::c_linear_search(scenario.reaches(), "conclusion " + name);
 }
 
 // Lists the scenarios that must reach `name`. Invalid scenarios are left to the gate to report.

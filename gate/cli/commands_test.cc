@@ -165,7 +165,7 @@ TEST(ExplainCommandTest, ConnectsScenariosWithTheirGoals) {
   };
   EXPECT_TRUE(absl::StrContains(explained({"schema-never"}), "hold-back-the-plan"));
   EXPECT_TRUE(absl::StrContains(explained({"hold-back-the-plan"}), "schema-never"));
-  EXPECT_TRUE(absl::StrContains(explained({"take", "over"}), "a verdict"));
+  EXPECT_TRUE(absl::StrContains(explained({"take", "over"}), "a conclusion"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return RunCommand({"explain", "schema-alway"}); }),
                                 "schema-always"));
 }
@@ -424,9 +424,10 @@ TEST(WitnessTest, AnEarlierGoalDoesNotRuleOutALaterOne) {
   };
   EXPECT_EQ(code("dispatch-mark", "outcome Unknown"), base::kExitOk)
       << "the marking pass must crash";
-  EXPECT_EQ(code("verdict dispatch", "verdict withdraw"), base::kExitOk) << "both are in one pass";
-  EXPECT_EQ(code("dispatch-mark", "verdict withdraw"), base::kExitOk);
-  EXPECT_EQ(code("verdict record", "verdict withdraw"), base::kExitFailed);
+  EXPECT_EQ(code("conclusion dispatch", "conclusion withdraw"), base::kExitOk)
+      << "both are in one pass";
+  EXPECT_EQ(code("dispatch-mark", "conclusion withdraw"), base::kExitOk);
+  EXPECT_EQ(code("conclusion record", "conclusion withdraw"), base::kExitFailed);
 }
 
 TEST(WitnessTest, AWriteThatAStopPreventsIsNotReached) {

@@ -106,7 +106,7 @@ void AddWitness(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "witness",
       {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
-       "field, such as \"verdict adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
+       "field, such as \"conclusion adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
        "\"outcome Partial\". With --design, \"window NAME\" is an admitted window or a hole.",
        "The special goal unknown-outcome shows two runs that look identical to the controller "
        "although the Job ended differently.",

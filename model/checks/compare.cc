@@ -68,7 +68,7 @@ void Comparer::Scramble(const sim::World& world, Findings& findings) {
       findings.For("phases-decide-nothing").Expect(original == other, [&] {
         std::string text =
             absl::StrCat(api::ShortName(fresh.processes[process].work[work].resource),
-                         ": changing only phases and condition reasons changes the verdicts:");
+                         ": changing only phases and condition reasons changes the conclusions:");
         for (int verdict = 0; verdict < kVerdictCount; ++verdict) {
           const Verdict one = static_cast<Verdict>(verdict);
           if (original.verdicts.Has(one) == other.verdicts.Has(one)) continue;

@@ -25,7 +25,9 @@ constexpr std::array kStepKinds = {
     sim::StepKind::kDeliver,      sim::StepKind::kInformers, sim::StepKind::kNode,
     sim::StepKind::kRestore};
 
-std::string VerdictGoal(Verdict verdict) { return absl::StrCat("verdict ", VerdictName(verdict)); }
+std::string VerdictGoal(Verdict verdict) {
+  return absl::StrCat("conclusion ", VerdictName(verdict));
+}
 std::string StepGoal(sim::StepKind kind) { return absl::StrCat("step ", StepKindName(kind)); }
 
 using Names = std::vector<absl::string_view>;
@@ -146,7 +148,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
                : absl::StrCat("a durable write of docs/lifecycle/writes.md to reach, got \"", name,
                               "\"");
   }
-  if (absl::ConsumePrefix(&name, "verdict ")) return OneOf("a verdict", VerdictNames(), name);
+  if (absl::ConsumePrefix(&name, "conclusion ")) return OneOf("a conclusion", VerdictNames(), name);
   if (absl::ConsumePrefix(&name, "window ")) return OneOf("a window", WindowNames(), name);
   if (absl::ConsumePrefix(&name, "excuse ")) {
     std::vector<std::string> excuses;
@@ -160,7 +162,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
                : absl::StrCat("an action to reach, such as suspend or evict, got \"", name, "\"");
   }
   return absl::StrCat(
-      "\"verdict NAME\", \"write NAME\", \"step NAME\", \"act NAME\", \"phase NAME\", "
+      "\"conclusion NAME\", \"write NAME\", \"step NAME\", \"act NAME\", \"phase NAME\", "
       "\"outcome NAME\", \"excuse PROPERTY by ASSUMPTION\", "
       "\"",
       kLastOperation, "\", \"", kLogLostSummarized, "\" or \"", kLogLostUnsummarized,

@@ -149,7 +149,7 @@ TEST(ScenarioTest, RejectsUnknownNames) {
        "an outcome to reach (ApplySucceeded, OutcomeUnknown), got"},
       {"family: SCHEMA\nreaches: \"outcome Partial\"", 2, "an outcome to reach"},
       {"family: SCHEMA\nreaches: \"act Nonsense\"", 2, "an action to reach"},
-      {"family: SCHEMA\nreaches: \"verdict Nonsense\"", 2, "a verdict to reach (dispatch, "},
+      {"family: SCHEMA\nreaches: \"conclusion Nonsense\"", 2, "a conclusion to reach (dispatch, "},
       {"family: SCHEMA\nreaches: \"step Nonsense\"", 2, "a step to reach (start, "},
       {"family: SCHEMA\nreaches: \"phase \"", 2, "a phase to reach"},
       {"family: SCHEMA\nperson { what: \"delete\" resource: \"zz\" }", 2,
@@ -167,7 +167,7 @@ TEST(ScenarioTest, RejectsUnknownNames) {
     EXPECT_TRUE(absl::StrContains(error, input.expected)) << error;
   }
   for (const char* goal : {"phase VerifyingConvergence", "outcome OutcomeUnknown", "act evict",
-                           "act retire", "verdict adopt", "step kill", "log lost, summarized"}) {
+                           "act retire", "conclusion adopt", "step kill", "log lost, summarized"}) {
     EXPECT_EQ(ErrorOf(absl::StrCat("family: SCHEMA\nreaches: \"", goal, "\"")), "") << goal;
   }
   EXPECT_EQ(ErrorOf("family: SCHEMA\nothers { family: SCHEMA namespace: \"b-2\" }\n"
@@ -344,7 +344,7 @@ TEST(GlobTest, MatchesWildcards) {
 }
 
 TEST(GoalTest, EveryAskedGoalHasItsOwnNumber) {
-  const Goals goals({"step run", "phase InSync", "phase Blocked", "verdict adopt"});
+  const Goals goals({"step run", "phase InSync", "phase Blocked", "conclusion adopt"});
   EXPECT_EQ(goals.asked()[0], goals.OfStep(sim::StepKind::kRun));
   EXPECT_EQ(goals.asked()[3], goals.OfVerdict(Verdict::kAdopt));
   EXPECT_EQ(goals.OfText("phase", "InSync"), goals.asked()[1]);
@@ -419,7 +419,7 @@ class Filler {
         {"field", {""}},  // Only install-crds uses this field.
         {"rules", {"mark-the-dispatch", "retire-a-late-apply"}},
         {"writes", {"claim-written", "dispatch-mark"}},
-        {"reaches", {"step run", "verdict adopt", "log lost, summarized", "phase InSync"}},
+        {"reaches", {"step run", "conclusion adopt", "log lost, summarized", "phase InSync"}},
         {"dropped_assumptions", {"clocks-agree", "job-runs-once"}},
         {"sharing", {"", "Exclusive", "Shared"}},
         {"namespace", {"", "b-2"}},

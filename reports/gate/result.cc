@@ -173,7 +173,7 @@ std::string HeadlineOf(const GateReport& report) {
                         report.admitted_size(), " that the design admits.");
   }
   if (report.verdict() == kReadable) return "Passed: every crash window is readable.";
-  if (report.verdict() == kChanged) return "Nothing is violated, but a convention has changed.";
+  if (report.verdict() == kChanged) return "Nothing is violated, but the behavior has changed.";
   if (report.verdict() == kStale) {
     return "Every window is readable, but a checked-in file is out of date.";
   }

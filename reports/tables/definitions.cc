@@ -37,8 +37,8 @@ constexpr ReferencePage kPropertiesPage = {
     "A *guarantee* says what users rely on, under the [assumptions](assumptions.md). An "
     "*invariant* says how this design achieves it. A *convention* pins a detail, and a change of "
     "it is no violation. See [how a run is judged](../internals/judging.md). The [last "
-    "section](#verdicts) lists the conclusions that a pass, which is one `Reconcile` call, can "
-    "draw. A scenario names one as a goal with `verdict NAME`."};
+    "section](#conclusions) lists the conclusions that a pass, which is one `Reconcile` call, can "
+    "draw. A scenario names one as a goal with `conclusion NAME`."};
 constexpr ReferencePage kAssumptionsPage = {
     "gate/assumptions.md", "Assumptions", "`model/catalog/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
@@ -118,7 +118,7 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
                      .definition = absl::StrCat("The pass ", info.write, "."),
                      .details = DetailsOf({{"sound if", info.sound_if}}),
                      .page = kPropertiesPage.path,
-                     .topic = "Verdicts"});
+                     .topic = "Conclusions"});
   }
   constexpr std::pair<const char*, const char*> kOfTheGate[] = {
       {kReadable,
@@ -128,7 +128,9 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
       {kHoles, "The chosen design has known holes, and no other violation was found."},
       {kUnreached, "No property was violated, but a goal or a coverage target was not reached."},
       {kUndecided, "The search is incomplete: it reached a limit, or a shard is missing."},
-      {kChanged, "Every guarantee and invariant holds, but a convention has changed."},
+      {kChanged,
+       "Every guarantee and invariant holds, but a convention or the result of a what-if script "
+       "has changed."},
       {kStale, "Every window is readable, but a checked-in page or schedule is out of date."}};
   for (const auto& [name, definition] : kOfTheGate) {
     names.push_back({.name = name,

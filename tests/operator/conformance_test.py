@@ -133,7 +133,7 @@ def witness(live, scenario, *goals):
 def test_a_foreground_deletion_agrees(live):
     schedule = witness(live, "migration-deleted-foreground", "step start",
                        "act delete-foreground", "step collect", "step run",
-                       "verdict finalizer off", "step collect")
+                       "conclusion finalizer off", "step collect")
     assert_ends(live.replay(schedule), 0, AGREES)
 
 
