@@ -370,11 +370,14 @@ TEST_F(SchemaAccountTest, SuccessRequiresOneCompletedExecutor) {
 
 TEST_F(SchemaAccountTest, OnlyACompletedRunIsCredited) {
   api::PtahSchema credited;
-  credited.mutable_status()->mutable_applied()->set_artifact_digest("digest");
+  api::AppliedRecord& applied = *credited.mutable_status()->mutable_applied();
+  applied.set_target_identity_digest("the planned one");
   LetHaveRun("op", {{.version = "", .committed = 2, .recorded = true}}, true);
   EXPECT_EQ(Untrue(Proving(api::proof_outcome::kOutcomeUnknown), credited), "");
   LetHaveRun("op", {{.version = "", .committed = 1}}, false);
   EXPECT_EQ(Untrue(Proving(api::proof_outcome::kOutcomeUnknown), credited), "credit");
+  applied.mutable_plan_ref()->set_uid("of another plan");
+  EXPECT_EQ(Untrue(Proving(api::proof_outcome::kOutcomeUnknown), credited), "credit, description");
 }
 
 TEST_F(SchemaAccountTest, SuccessIsOfARunThatEnded) {

@@ -294,12 +294,10 @@ std::span<const Guarantee> Guarantees() {
 
       {.name = "sql-is-authorized",  // With NamesItsSender.
        .headline = "no SQL runs without authorization",
-       .sentence = "An Apply is dispatched only for the release that the spec names, and not while "
-                   "the resource is suspended. The policy must allow its plan. If the policy "
-                   "requires an approval, that names the plan and the user who sent it, is unused, "
-                   "and comes from a user who may approve. The Apply gets a Job only if the plan "
-                   "exists and its artifact has passed verification. It sends only the plan's "
-                   "SQL, and only to the database that the plan is for.",
+       .sentence = "An Apply starts only for the release that an unsuspended spec names, and only "
+                   "if the policy allows its plan. A required approval names that plan and its "
+                   "real sender, who may approve, and is unused. The Job runs only that plan, of a "
+                   "verified artifact, and only on the plan's database.",
        .clauses = {{"wanted", IsStillWanted,
                     "{id} was dispatched although the spec is suspended or names another release"},
                    {"policy", PolicyAllowsIt, "{id} was dispatched against the policy"},

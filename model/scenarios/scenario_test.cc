@@ -42,7 +42,7 @@ TEST(ScenarioTest, ErrorsIncludeFileAndLine) {
   EXPECT_EQ(ErrorOf("family: SCHEMA\npolicy: \"Sometimes\"\n"),
             "s.textproto:2: expected policy OnApproval, Always or Never, got Sometimes");
   EXPECT_EQ(ErrorOf("family: SCHEMA\nreaches: \"dispatch-mark\"\n")
-                .rfind("s.textproto:2: expected \"verdict", 0),
+                .rfind("s.textproto:2: expected \"conclusion", 0),
             0u);
   EXPECT_EQ(ErrorOf("family: SCHEMA\nperson { what: \"sing\" }\n").rfind("s.textproto:2: ", 0), 0u);
   EXPECT_EQ(ErrorOf("family: SCHEMA\nstatements: 65\n"),

@@ -88,7 +88,7 @@ TEST(WhatIfTest, AWrongStatementIsAChangeWithTheExpectedAndTheActualValue) {
     EXPECT_EQ(change.was, one.expected);
     EXPECT_TRUE(absl::StrContains(change.now, one.actual))
         << "got: " << change.now << "\nwant: " << one.actual;
-    EXPECT_EQ(change.edit, "script:4: update the script");
+    EXPECT_EQ(change.edit, "script: update the script");
     EXPECT_EQ(change.rule, "a-rule");
   }
 }
