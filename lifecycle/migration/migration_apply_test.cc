@@ -666,6 +666,17 @@ TEST_F(MigrationApplyTest, SummaryOfAPartialRunIsExplained) {
   EXPECT_EQ(fixture.status().last_run().message(), "MigrationFailed");
 }
 
+TEST_F(MigrationApplyTest, APartialRunWithoutAnErrorIsExplained) {
+  MigrationFixture& fixture = Given("Always");
+  fixture.PassUntilRecorded();
+  api::FramePayload frame = fixture.RunFrame("partial", {3});
+  frame.clear_error();
+  fixture.EndJobWithFrame(frame);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().last_run().message(),
+            "the run stopped partway through a migration file");
+}
+
 // fall-back-to-the-summary: a summary has only the first and last version, so it cannot list three.
 TEST_F(MigrationApplyTest, SummaryOfThreeFilesRecordsNoVersionList) {
   MigrationFixture& fixture = Given("Always");
@@ -939,6 +950,23 @@ TEST_F(MigrationApplyTest, ACorrectionDoesNotWaitForTheRetry) {
   const int64_t edited_ms = fixture.store.wall_ms;
   fixture.PassUntilClaimed("Resolve");
   EXPECT_LT(fixture.store.wall_ms - edited_ms, fixture.timing.default_failure_retry_ms);
+}
+
+// retry-the-reading: the next attempt has its own start, and an edit ends its delay.
+TEST_F(MigrationApplyTest, AReadingWithoutItsJobWaitsUntilTheSpecChanges) {
+  MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
+  const std::string id = fixture.claim().id();
+  fixture.store.Remove(api::KeyOf(fixture.job()));
+  fixture.store.Advance(1'000);
+  fixture.Pass();
+  ASSERT_EQ(fixture.claim().attempt(), 2);
+  EXPECT_EQ(fixture.claim().started_at_ms(), fixture.store.wall_ms);
+  EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_failure_retry_ms);
+  fixture.EditMigration([](api::PtahMigration& migration) {
+    migration.mutable_metadata()->set_generation(migration.metadata().generation() + 1);
+  });
+  fixture.Pass();
+  EXPECT_NE(fixture.claim().id(), id);
 }
 
 // lifecycle/rules/approval_selection.h.
