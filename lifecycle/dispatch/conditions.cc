@@ -19,6 +19,13 @@ api::Condition& Find(absl::string_view type, Conditions& conditions) {
 
 }  // namespace
 
+absl::string_view Shortened(absl::string_view text, size_t bytes_max) {
+  const auto continues_a_character = [](char byte) { return (byte & 0xC0) == 0x80; };
+  size_t end = bytes_max;
+  while (end > 0 && end < text.size() && continues_a_character(text[end])) --end;
+  return text.substr(0, end);
+}
+
 void SetCondition(const ConditionValue& value, Conditions& conditions) {
   api::Condition& condition = Find(value.type, conditions);
   const char* status = value.status ? api::condition_status::kTrue : api::condition_status::kFalse;
@@ -27,7 +34,7 @@ void SetCondition(const ConditionValue& value, Conditions& conditions) {
     condition.set_last_transition_time_ms(value.now_ms);
   }
   condition.set_reason(std::string(value.reason));
-  condition.set_message(std::string(value.message.substr(0, kMessageBytesMax)));
+  condition.set_message(std::string(Shortened(value.message)));
   condition.set_observed_generation(value.generation);
 }
 

@@ -18,6 +18,10 @@ namespace lifecycle::dispatch {
 // The length to which a message in the status is cut.
 inline constexpr size_t kMessageBytesMax = 1024;
 
+// Returns the longest start of the UTF-8 `text` that has at most `bytes_max` bytes and ends with a
+// whole character. A client would store half a character as another one.
+absl::string_view Shortened(absl::string_view text, size_t bytes_max = kMessageBytesMax);
+
 using Conditions = google::protobuf::RepeatedPtrField<api::Condition>;
 
 struct ConditionValue {

@@ -22,6 +22,14 @@ TEST(ConditionsTest, TransitionTimeChangesOnlyWithStatus) {
   EXPECT_FALSE(IsTrue(conditions, "Ready"));
 }
 
+TEST(ConditionsTest, NeverSplitsACharacter) {
+  const std::string start(1'023, 'm');
+  Conditions conditions;
+  SetCondition({.type = "Ready", .message = start + "€"}, conditions);
+  EXPECT_EQ(conditions[0].message(), start);
+  EXPECT_EQ(Shortened("a€b", 4), "a€");
+}
+
 TEST(ConditionsTest, TruncatesLongMessages) {
   Conditions conditions;
   SetCondition({.type = "Ready", .message = std::string(5'000, 'm')}, conditions);

@@ -37,7 +37,7 @@ std::optional<PodTrouble> PodTroubleToShow(api::Client& client, const api::Activ
   if (!evidence.ok()) return std::nullopt;
   const PodTrouble shown = ShownPodTrouble(conditions);
   PodTrouble trouble = TroubleOf(*evidence, shown);
-  if (trouble.message.substr(0, kMessageBytesMax) == shown.message) return std::nullopt;
+  if (Shortened(trouble.message) == shown.message) return std::nullopt;
   return trouble;
 }
 

@@ -38,7 +38,7 @@ void NoteSuccess(const api::ActiveOperation& claim, api::UnconfirmedApply& recor
 void NoteFailure(const api::ActiveOperation& claim, absl::string_view why,
                  api::UnconfirmedApply& record) {
   PointAt(claim, record);
-  record.set_failure(std::string(why.substr(0, kMessageBytesMax)));
+  record.set_failure(std::string(Shortened(why)));
 }
 
 bool WouldRepeatApply(const api::PtahSchemaStatus& status) {

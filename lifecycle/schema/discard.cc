@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/cleanup.h"
+#include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/claim_work.h"
@@ -179,7 +180,7 @@ PassResult DiscardReading(Pass& pass, absl::string_view why) {
 std::string WithAdviceOnProof(const Pass& pass, absl::string_view why) {
   // The advice must fit into the 1024 bytes of a condition's message.
   constexpr size_t kCauseBytesMax = 700;
-  std::string message = absl::StrCat(why.substr(0, kCauseBytesMax),
+  std::string message = absl::StrCat(dispatch::Shortened(why, kCauseBytesMax),
                                      "; the realm stays locked until the last Apply is proved: "
                                      "remove the cause");
   if (!pass.context().design.policy.user_settles_proof) return message;
