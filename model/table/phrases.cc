@@ -488,7 +488,8 @@ absl::string_view SentenceOf(Hazard hazard, bool occurs) {
                       "unspent approvals stale.";
     case Hazard::kRetiredJobIsLeft:
       return occurs ? "The old Job sometimes gets neither a TTL nor a Warning."
-                    : "It also always gives the old Job a TTL, or warns that it cannot.";
+                    : "Unless the schema is being deleted, it also always gives the old Job a TTL, "
+                      "or warns that it cannot.";
     case Hazard::kRelease:
       return occurs ? "Recovery sometimes releases the Lease."
                     : "Recovery never releases the Lease.";
@@ -525,7 +526,8 @@ uint32_t HazardsOf(const SentWrite& sent) {
   const api::PendingBindingRetirement left = api::RetirementOf(after.schema->status());
   add(Hazard::kRetiredApprovalIsLeft,
       !left.has_plan() && HasUsableOldApproval(*sent.world_before, before));
-  add(Hazard::kRetiredJobIsLeft, !left.has_job() && LeavesRetiredJob(sent, before));
+  add(Hazard::kRetiredJobIsLeft,
+      !left.has_job() && !IsDeleting(before) && LeavesRetiredJob(sent, before));
   return hazards;
 }
 

@@ -132,7 +132,7 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
        .anywhere = {Hazard::kRetiredApprovalIsLeft, Hazard::kRetiredJobIsLeft,
                     Hazard::kWorkDuringRetirement},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
-       .hazard_scenarios = {"schema-rolled-back"}},
+       .hazard_scenarios = {"schema-rolled-back", "schema-upgraded-then-orphaned"}},
       {.id = "late-retirement",
        .title = retirement("after", kProofPending),
        .subject = Subject{.writes = {Write::kSchemaBindingRotated},
@@ -227,7 +227,7 @@ std::vector<std::string> FurtherScenarios() {
 uint32_t FaultsMaxOf(const std::string& scenario) {
   const bool two = scenario == "schema-upgraded" || scenario == "schema-upgraded-job-deleted" ||
                    scenario == "schema-rolled-back" || scenario == "migration-copy-tampered" ||
-                   scenario == "schema-create-late";
+                   scenario == "schema-create-late" || scenario == "schema-upgraded-then-orphaned";
   return two ? 2 : 1;
 }
 
