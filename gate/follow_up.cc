@@ -1,6 +1,7 @@
 #include "gate/follow_up.h"
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,12 +17,17 @@ namespace gate {
 namespace {
 
 // Most bugs need one or two faults, and the search starts with the fewest.
-constexpr uint64_t kStatesOfAFailedScenario = 10'000;
+constexpr uint64_t kStatesOfARelatedScenario = 10'000;
 constexpr uint64_t kStatesOfAnotherScenario = 1'500;
-// For the failed scenarios together, and again for the others.
+// For the failed scenarios together, again for those on their topics, and again for the others.
 constexpr uint64_t kStatesInAll = 100'000;
 // They cost less than a quick gate.
 constexpr uint64_t kWalks = 2'000;
+
+// Returns the scenario's directory, such as "scenarios/deletion".
+std::string TopicOf(const model::LoadedScenario& scenario) {
+  return std::filesystem::path(scenario.path).parent_path();
+}
 
 bool HasHarm(const reports::ScenarioReport& scenario) {
   return absl::c_any_of(scenario.violations(), [](const reports::ViolationReport& violation) {
@@ -103,7 +109,7 @@ bool FindsHarm(ExploreRequest request, const std::set<std::string>& names, uint6
 
 void SearchForHarm(const ExploreRequest& request, reports::GateReport& report) {
   if (!NeedsFollowUp(report)) return;
-  std::set<std::string> failed, searched, families;
+  std::set<std::string> failed, searched, families, topics;
   for (const reports::RegressionReport& regression : report.regressions()) {
     if (regression.has_failure()) families = {"schema", "migration"};
   }
@@ -113,19 +119,25 @@ void SearchForHarm(const ExploreRequest& request, reports::GateReport& report) {
     failed.insert(scenario.scenario());
     families.insert(scenario.family());
   }
-  if (!request.quiet) base::Warn("a check has failed; searching the scenarios for a harm");
-  if (FindsHarm(request, failed, kStatesOfAFailedScenario, report)) return;
-  std::set<std::string> others;
+  if (!request.quiet)
+    base::Warn("searching more runs of the scenarios, to see if a user is harmed");
+  if (FindsHarm(request, failed, kStatesOfARelatedScenario, report)) return;
+  for (const model::LoadedScenario& one : request.scenarios) {
+    if (failed.contains(one.name)) topics.insert(TopicOf(one));
+  }
+  std::set<std::string> related, others;
   for (const model::LoadedScenario& one : request.scenarios) {
     const bool is_known = failed.contains(one.name) || searched.contains(one.name);
-    if (!is_known && families.contains(FamilyOf(one))) others.insert(one.name);
+    if (is_known || !families.contains(FamilyOf(one))) continue;
+    (topics.contains(TopicOf(one)) ? related : others).insert(one.name);
   }
+  if (FindsHarm(request, related, kStatesOfARelatedScenario, report)) return;
   FindsHarm(request, others, kStatesOfAnotherScenario, report);
 }
 
 void WalkToHarm(ExploreRequest request, reports::GateReport& report) {
   if (!NeedsFollowUp(report)) return;
-  if (!request.quiet) base::Warn("a check has failed; searching random walks for a harm");
+  if (!request.quiet) base::Warn("trying random walks, to see if a user is harmed");
   request.options = {};
   request.options.stop_at_level = model::Level::kGuarantee;
   const reports::ScenarioReport walks = RunSwarm({.walks = kWalks}, request);

@@ -13,7 +13,7 @@
 namespace gate {
 
 // Searches the scenarios that have failed, and then those of their families that were not searched
-// completely.
+// completely. Among these, the scenarios in the directory of a failed one come first.
 void SearchForHarm(const ExploreRequest& request, reports::GateReport& report);
 
 // Tries random walks, which combine faults and user actions that no scenario has together. They are
