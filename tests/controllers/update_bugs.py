@@ -2,6 +2,7 @@
 
 from common import FIXED, case, is_ready, keep_pod, memory, owned_by, pod_spec, workload_spec
 from kube import delete, ensure, get, patch, set_status
+from timer_bugs import remaining
 
 
 def keep_settings(app):
@@ -40,6 +41,33 @@ def ignores_edit(app):
         keep_settings(app)
         set_status(app, phase="Ready")
         memory["done"] = True
+
+
+@case()
+def ignores_edit_with_trace(app):
+    """A process skips an App that it has completed once. An update records the previous image."""
+    if "done" not in memory:
+        image = app["spec"]["image"]
+        settings = ensure("ConfigMap", "settings", owned_by(app), data={"image": image})
+        if settings["data"]["image"] != image:
+            patch(settings, data={"image": image, "earlier": settings["data"]["image"]})
+        set_status(app, phase="Ready")
+        memory["done"] = True
+
+
+@case()
+def slow_edit(app):
+    """Follows an edit after 25 minutes, or at its start. Unless FIXED, the latter leaks."""
+    image, settings = app["spec"]["image"], get("ConfigMap", "settings")
+    if settings and settings["data"]["image"] != image:
+        if "started" in memory and (left := remaining("edit", 1500)):
+            return left
+        if "started" not in memory and not FIXED:
+            ensure("ConfigMap", "leak", owned_by(app))
+    memory["started"] = True
+    keep_settings(app)
+    set_status(app, phase="Ready")
+    return None
 
 
 @case(*["ConfigMap"] * FIXED)
