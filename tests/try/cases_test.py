@@ -137,8 +137,11 @@ def test_an_edit_that_needs_the_controller_is_not_compared(try_program, reports)
     edit = {"patch": {"object": "ConfigMap/shop/settings", "merge": {"data": {"image": "a"}}}}
     settings = table.campaign("unwatched-child", {"steps": [edit]}, table.only("lost-request"),
                               variant="fixed")
-    _, result = run_case(try_program, table.Case("edited-child", settings), reports)
-    assert any("step 1 is not compared with a direct creation" in note for note in result["notes"])
+    config = try_setup.write_config(reports, *settings)
+    for command in ("check", "try"):
+        run = subprocess.run([try_program, command, "--schedule-dir", reports, config],
+                             cwd=CASES, text=True, check=True, capture_output=True)
+        assert "\nnot compared with a direct creation: 1 edit, step 1; " in run.stdout
 
 
 def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):

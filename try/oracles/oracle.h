@@ -68,6 +68,11 @@ class Oracle {
   // Why steps of the reference run could not be judged. It is empty before that run's Check.
   std::vector<std::string> notes() const { return steps_.value_or(StepFindings()).notes; }
 
+  // The edits that could not be compared with a direct creation. It is empty likewise.
+  std::vector<int64_t> uncompared_steps() const {
+    return steps_.value_or(StepFindings()).uncompared_steps;
+  }
+
  private:
   const StepFindings& Steps();
   Permitted AfterRestarts();

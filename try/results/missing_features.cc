@@ -12,6 +12,7 @@ namespace {
 constexpr char kNotImitated[] = "not imitated: ";
 constexpr char kApplicationNote[] = "application: ";
 constexpr char kUnansweredNote[] = "unanswered: ";
+constexpr char kUncomparedNote[] = "not compared with a direct creation: ";
 constexpr char kWarningNote[] = "warning: ";
 
 void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) {
@@ -45,6 +46,12 @@ void AddMissingFeatures(const SearchView& search, reports::Result& result) {
   }
   for (const std::string& warning : search.reference.health.warnings)
     notes.insert(kWarningNote + warning);
+  if (search.reference.oracle != nullptr) {
+    for (const int64_t step : search.reference.oracle->uncompared_steps()) {
+      notes.insert(absl::StrCat(kUncomparedNote, "step ", step,
+                                "; that creation fails, or a step needs a running controller"));
+    }
+  }
   for (const std::string& note : notes) result.add_notes(note);
 }
 
@@ -54,6 +61,7 @@ std::string MissingFeaturesText(const std::set<std::string>& notes) {
     if (note.starts_with(kApplicationNote)) absl::StrAppend(&text, note, "\n");
   }
   return absl::StrCat(text, CountedNotes(notes, kUnansweredNote, "call"),
+                      CountedNotes(notes, kUncomparedNote, "edit"),
                       CountedNotes(notes, kNotImitated, "feature"));
 }
 

@@ -18,7 +18,8 @@ struct StepFindings {
   Differences differences;
   // The run with a restart after each step that needs one. Unset if none does.
   std::optional<History> restarted;
-  std::vector<std::string> notes;  // What could not be judged.
+  std::vector<int64_t> uncompared_steps;  // Edits for which no direct creation works.
+  std::vector<std::string> notes;         // What else could not be judged.
 };
 
 // Executes other runs. `reference` is the whole reference run, which has converged.
