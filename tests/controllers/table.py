@@ -33,6 +33,8 @@ def rule(action="ignore", **match):
 PYTHON = "/usr/bin/python3 -SB"
 CURL = "curl -sf --noproxy '*' http://127.0.0.1:18099/"
 CHANGE = {"steps": [{"apply": "objects/changed.yaml"}]}
+TWO_EDITS = {"steps": [{"patch": {"object": "App/shop/main", "merge": {"spec": {"image": "a"}}}},
+                       *CHANGE["steps"]]}
 DELETE = {"steps": [{"delete": "App/shop/main"}]}
 RECREATE = {"steps": [{"delete": "App/shop/main"}, {"apply": "objects/app.yaml"}]}
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
@@ -405,9 +407,10 @@ CASES = (
     Case("named-with-prefix", campaign("named-with-prefix", only("evicted-pod", "crash"))),
     *warning("update-forgets-field", r"Grace.*after the edit: 20;\s+created\s+directly: 10",
              CHANGE, only("early-step")),
-    *warning("child-outlives-feature", "Service shop/peers exists only after an edit",
-             {"steps": [{"patch": {"object": "App/shop/main", "merge": {"spec": {"image": "a"}}}},
-                        *CHANGE["steps"]]}, only("lost-request")),
+    *warning("child-outlives-feature", "Service shop/peers exists only after an edit", TWO_EDITS,
+             only("lost-request")),
+    Case("child-outlives-traces", campaign("child-outlives-traces", TWO_EDITS, only("race")),
+         output=r"(?s)WARNING 1  ConfigMap shop/note-a .*Service shop/peers exists.*/note-b"),
     Case("path-must-not-matter", campaign("child-outlives-feature", CHANGE,
                                           rule("fail", check=["edits"])),
          "exists only after an edit", replays=True),

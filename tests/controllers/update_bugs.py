@@ -35,6 +35,16 @@ def child_outlives_feature(app):
 
 
 @case()
+def child_outlives_traces(app):
+    """Is child_outlives_feature, but a new image also leaves a ConfigMap for each of five notes."""
+    settings = get("ConfigMap", "settings")
+    if settings and settings["data"]["image"] != app["spec"]["image"]:
+        for note in "abcde":
+            ensure("ConfigMap", f"note-{note}", owned_by(app))
+    child_outlives_feature(app)
+
+
+@case()
 def ignores_edit(app):
     """Unless FIXED, a process skips an App that it has completed once."""
     if FIXED or "done" not in memory:

@@ -69,12 +69,23 @@ std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapsho
   return ClauseOf(CrashOf(first, TargetsOf(*first.record, snapshots)));
 }
 
+// Moves the first difference of each step to the front. The screen shows only a few, and the many
+// differences of one edit would hide those of the next.
+Differences EachStepFirst(const Differences& all) {
+  Differences first, rest;
+  std::set<int64_t> steps;
+  for (const Difference& one : all) (steps.insert(one.step).second ? first : rest).push_back(one);
+  Append(rest, first);
+  return first;
+}
+
 reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
   reports::CauseReport report;
   const RunResult& run = search.exploration.results[cause.results[0]];
   Differences differences = run.differences;
   const auto lead = differences.begin() + static_cast<std::ptrdiff_t>(run.lead.index);
   std::rotate(differences.begin(), lead, lead + 1);
+  if (OracleOf(differences[0]) == OracleKind::kEdits) differences = EachStepFirst(differences);
   report.set_title(TitleOf(differences[0]));
   report.set_actual(ActualOf(differences[0]));
   report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
