@@ -3,6 +3,8 @@
 With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
 bug, it gets KUBECONFIG, and must pass. The first campaign runs without root, so all users must be
 able to read the checkout. The builds take minutes, so only tools/nightly runs this.
+
+The drivers of PostgreSQL have a test of their own, at the end.
 """
 
 import json
@@ -15,6 +17,7 @@ import tempfile
 import pytest
 
 from support import TREE, try_setup
+from support.programs import Program
 
 pytestmark = [
     pytest.mark.nightly(stage="clients"), pytest.mark.usefixtures("sandbox", "network"),
@@ -120,3 +123,30 @@ def test_kube_rs(campaigns):
     built = build("rust", "cargo", "build", "--locked", "--quiet")
     campaigns.check([built / "target/debug/task-controller"], "Missing ConfigMap default/backup",
                     'Task: object.status.phase == "Published"')
+
+
+def sql_command(driver):
+    """Returns a command that takes statements."""
+    url = "postgres://admin@localhost/postgres?sslmode=disable"
+    if driver == "psycopg":
+        return ["/usr/bin/python3", "-B", str(TREE / "tests/clients/postgres/sql.py"), url]
+    # With only a few parameters, two runs often send them in the same order by chance.
+    url += "".join(f"&app.p{n}=1" for n in range(12))
+    return [str(build("postgres", TREE / "tools/go", "build", "-o", "sql") / "sql"), driver, url]
+
+
+@pytest.mark.parametrize("driver", ["pq", "pgx", "psycopg"])
+@pytest.mark.parametrize(("key", "code"), [("", 1), ("PRIMARY KEY", 0)], ids=["faulty", "fixed"])
+def test_commits_are_predicted_with_each_driver(try_program, directory, driver, key, code):
+    """Without the key, a crash after a commit makes the controller insert that row again."""
+    inserts = [f"INSERT INTO invoices VALUES ({n}) ON CONFLICT DO NOTHING" for n in range(2)]
+    config = try_setup.write_config(directory, {
+        "processes": [{"command": ["/usr/bin/python3", "-SB", "database_controllers.py",
+                                   "runs_command", *sql_command(driver), *inserts]}],
+        "crds": ["objects/crd.yaml"], "apply": ["objects/app.yaml"], "faults": ["crash"],
+        "postgres": {"user": "admin", "setup": f"CREATE TABLE invoices (id int {key})"}})
+    output = Program(try_program, TREE / "tests/controllers").run(
+        code, "try", config, f"--schedule-dir={directory}/schedules", "--parallel=1")
+    assert ("Extra external entry" in output) == (code == 1), output
+    page = (directory / "schedules/latest/report.html").read_text()
+    assert "is not dumped after each commit" in page
