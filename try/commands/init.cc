@@ -108,7 +108,8 @@ Question SampleQuestion(const config::Repository& files, const Survey& survey) {
   Question question = {"sample", &InitOptions::samples, "FILE..."};
   std::vector<std::string> rejected;
   for (const Sample& sample : config::FindSamples(files, survey, rejected)) {
-    const std::string lack = sample.missing.empty() ? "" : "; no file has " + sample.missing[0];
+    const std::string lack =
+        sample.missing.empty() ? "" : "; no file defines the object " + sample.missing[0];
     question.choices.push_back({{sample.file}, sample.kind() + lack});
   }
   for (size_t at = 0; at < std::min(rejected.size(), kRejectedMax); ++at)
