@@ -144,6 +144,20 @@ def test_an_edit_that_needs_the_controller_is_not_compared(try_program, reports)
         assert "\nnot compared with a direct creation: 1 edit, step 1; " in run.stdout
 
 
+@pytest.mark.parametrize("variant", ["faulty", "fixed"])
+def test_an_edit_after_that_of_a_child_is_compared(try_program, reports, variant):
+    label = {"patch": {"object": "ConfigMap/shop/settings",
+                       "merge": {"metadata": {"labels": {"team": "a"}}}}}
+    settings = table.campaign("child-outlives-feature", {"steps": [label, *table.CHANGE["steps"]]},
+                              variant=variant)
+    config = try_setup.write_config(reports, *settings)
+    run = subprocess.run([try_program, "check", "--schedule-dir", reports, config],
+                         cwd=CASES, text=True, check=True, capture_output=True)
+    assert "\nnot compared with a direct creation: 1 edit, step 1; " in run.stdout
+    is_reported = "Service shop/peers exists only after an edit" in run.stdout
+    assert (is_reported, "WARNING" in run.stdout) == (variant == "faulty",) * 2, run.stdout
+
+
 def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):
     settings = table.campaign("rolls-and-deletes", table.only("crash"),
                               {"steps": [{"apply": "objects/login.yaml"}]})

@@ -38,6 +38,7 @@ struct RunRequest {
   bool without_controller = false;
   int32_t extended_step = 0;
   uint32_t extended_seconds = 0;
+  std::vector<int32_t> omitted_steps = {};
 
   bool has_fault() const { return !fault.action().empty(); }
   bool may_be_cut() const { return shortcuts == Shortcuts::kCut; }

@@ -54,7 +54,12 @@ class Alternatives {
                       const RunRecord& reference);
 
   // A run in which the controller first starts after `step`, if it is as healthy as `reference`.
-  std::optional<History> CreatedDirectly(int64_t step, const RunRecord& reference);
+  // The steps in `omitted` do nothing.
+  std::optional<History> CreatedDirectly(int64_t step, const std::vector<int32_t>& omitted,
+                                         const RunRecord& reference);
+
+  // A run without faults in which these steps do nothing, if it is as healthy as `reference`.
+  std::optional<History> Omitting(const std::vector<int32_t>& steps, const RunRecord& reference);
 
   // `history` up to its convergence point after `step`, and then a restart.
   std::optional<History> Restarted(History history, int64_t step);

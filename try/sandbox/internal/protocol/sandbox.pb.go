@@ -1245,8 +1245,10 @@ type RunRequest struct {
 	// The system does not converge after this many steps until this many seconds after the start.
 	ExtendedStep    int32  `protobuf:"varint,23,opt,name=extended_step,json=extendedStep,proto3" json:"extended_step,omitempty"`
 	ExtendedSeconds uint32 `protobuf:"varint,24,opt,name=extended_seconds,json=extendedSeconds,proto3" json:"extended_seconds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The workload's steps with these numbers, from 1, do nothing. The others keep their numbers.
+	OmittedSteps  []int32 `protobuf:"varint,25,rep,packed,name=omitted_steps,json=omittedSteps,proto3" json:"omitted_steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
@@ -1396,6 +1398,13 @@ func (x *RunRequest) GetExtendedSeconds() uint32 {
 		return x.ExtendedSeconds
 	}
 	return 0
+}
+
+func (x *RunRequest) GetOmittedSteps() []int32 {
+	if x != nil {
+		return x.OmittedSteps
+	}
+	return nil
 }
 
 // A change by the client of RunRequest.record_at. It precedes the response to that client.
@@ -6137,7 +6146,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcc\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -6159,7 +6168,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
-	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x1a>\n" +
+	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x12#\n" +
+	"\romitted_steps\x18\x19 \x03(\x05R\fomittedSteps\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +

@@ -333,7 +333,7 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 		Fail:            r.stop,
 		IsOver:          r.isOver,
 	})
-	r.steps = workload.NewProgress(s.workload, workload.RunConfig{
+	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps), workload.RunConfig{
 		State:       r.state,
 		Clock:       s.world,
 		Horizon:     s.horizon,
@@ -359,7 +359,7 @@ func (r *run) admin(method, uri, contentType string, body []byte) (code int, res
 // isReference reports whether the run starts at the initial snapshot, with the controller and no fault.
 func (r *run) isReference() bool {
 	q := r.request
-	isAltered := q.WithoutController || r.options.onlyWrites != nil
+	isAltered := q.WithoutController || len(q.OmittedSteps) > 0 || r.options.onlyWrites != nil
 	return q.Snapshot == r.sandbox.start && q.Fault.GetAction() == "" && !isAltered
 }
 

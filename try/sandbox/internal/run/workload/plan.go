@@ -39,6 +39,15 @@ type step struct {
 	client   *protocol.Client // the one to run, likewise
 }
 
+// Without returns the workload in which the steps with these numbers, counting from 1, do nothing.
+func (all Steps) Without(numbers []int32) Steps {
+	others := slices.Clone(all)
+	for _, number := range numbers {
+		others[number-1] = step{}
+	}
+	return others
+}
+
 // IsDeletion reports whether the step with this number, counting from 1, deletes an object.
 func (all Steps) IsDeletion(number int) bool {
 	deletes := func(q *Request) bool { return q.verb == deleteVerb }
