@@ -29,8 +29,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                   "from the stored objects.",
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
                   "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
-                  "convention has changed, or a checked-in document or regression schedule is "
-                  "out of date. With --exhaustive or "
+                  "convention or the result of a what-if script has changed, or a checked-in "
+                  "document or regression schedule is out of date. With --exhaustive or "
                   "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
