@@ -208,7 +208,7 @@ def test_walks_find_the_harm_behind_a_failed_script(directory):
     subprocess.run([TREE / "tools/mutation/mutants.py", name, "--keep", directory / "built"],
                    check=True)
     bug = programs.Program(directory / "built" / name, directory)
-    command = "gate --quick schema-full-spec-from-start"
+    command = "gate schema-full-spec-from-start"
     assert "the what-if script at" in bug.report(4, command + " --faults-max 1")
     assert re.search("harm +breaks the guarantee .*seen in +1 scenario: swarm",
-                     bug.report(1, command), re.DOTALL)
+                     bug.report(1, command + " --quick"), re.DOTALL)
