@@ -138,7 +138,8 @@ void Replace(const ApiServer& server, World& world, const api::Key& key) {
   const Count created = operation == nullptr ? Count::kNone : operation->created;
   Delete(server, world, kPersonUser, key);
   if (world.Find(key) != nullptr) return;  // Admission or a finalizer keeps the Job.
-  CheckSucceeded(Create(server, world, kPersonUser, std::move(copy)));
+  // An earlier edit may have made the copy invalid. Then the Job is gone, as with kubectl.
+  if (!Create(server, world, kPersonUser, std::move(copy)).status.ok()) return;
   if (OperationTruth* known = EditOperation(world, id)) known->created = created;
 }
 

@@ -97,6 +97,17 @@ TEST(ExternalEditTest, AReplacementIsTheSameButForItsUidAndCanRun) {
   EXPECT_TRUE(CanRun(at.world, at.TheOperation())) << "this world has no webhook";
 }
 
+TEST(ExternalEditTest, AJobWhoseCopyIsInvalidStaysDeleted) {
+  Claimed at;
+  at.AddJob();
+  at.Claim(at.TheJob()->metadata().uid());
+  auto manual = std::make_shared<api::Job>(*at.TheJob());
+  manual->mutable_spec()->set_manual_selector(true);
+  ASSERT_TRUE(Update(at.server, at.world, "test", manual, api::Subresource::kMain).status.ok());
+  at.Do(Act::kReplaceJob);
+  EXPECT_EQ(at.TheJob(), nullptr);
+}
+
 TEST(ExternalEditTest, JobKeepsRunningAfterMetadataEdits) {
   Claimed at;
   at.AddJob();
