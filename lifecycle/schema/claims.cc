@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
@@ -49,15 +50,24 @@ void BindPlanning(const Pass& pass, ActiveOperation& claim) {
   if (pass.spec().has_dev()) *claim.mutable_observation_dev() = pass.spec().dev();
 }
 
+// Returns the host and port of an OCI reference, such as "oci://registry.example/app:v1".
+absl::string_view RegistryOf(absl::string_view reference) {
+  absl::ConsumePrefix(&reference, "oci://");
+  return reference.substr(0, reference.find('/'));
+}
+
 // prove-through-the-current-secret: copies the settings that only decide how a reading connects.
 // The reading still counts only if it reports the Apply's database.
 void ConnectAsSpecified(const Pass& pass, ActiveOperation& claim) {
   const api::PtahSchemaSpec& spec = pass.spec();
   *claim.mutable_target()->mutable_url_from() = spec.target().url_from();
-  api::OciAccess source = SourceAccess(pass.schema());
-  source.set_resolved_reference(claim.source().resolved_reference());
-  source.set_digest(claim.source().digest());
-  *claim.mutable_source() = std::move(source);
+  // The credentials for one registry must not be sent to another.
+  if (RegistryOf(spec.desired().oci_ref()) == RegistryOf(claim.source().resolved_reference())) {
+    api::OciAccess source = SourceAccess(pass.schema());
+    source.set_resolved_reference(claim.source().resolved_reference());
+    source.set_digest(claim.source().digest());
+    *claim.mutable_source() = std::move(source);
+  }
   claim.clear_observation_dev();
   if (spec.has_dev()) *claim.mutable_observation_dev() = spec.dev();
   claim.set_observation_connect_timeout_seconds(spec.execution().connect_timeout_seconds());

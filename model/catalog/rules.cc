@@ -807,7 +807,8 @@ constexpr Named kProofRules[] = {
      .notes = "The old Secret may have been renamed. Such a reading counts only if it reports the "
               "Apply's target identity; otherwise the schema is blocked with `TargetMoved`. A "
               "physical replica has the identity of its primary, so the Secret must not lead to "
-              "one. An Apply never changes its Secret."},
+              "one. The spec's registry credentials are used only if it still names the Apply's "
+              "registry. An Apply never changes its Secret."},
     {.name = "hold-back-a-repeated-apply",
      .definition = "If an Apply has succeeded but the next reading still finds work to do, ask for "
                    "a new approval before applying that artifact again, even under `Always`.",
