@@ -54,6 +54,10 @@ class FamilyDispatch : public ClaimHolder {
   // Adds family-specific changes to the patch that sets dispatchStarted (mark-the-dispatch).
   virtual void AddToMark(api::ActiveOperation&) const {}
 
+  // Shows in the status that the API server has rejected the Job with `refusal`, unless the status
+  // already says so (report-a-refusal). Errors are as for WriteClaim.
+  virtual absl::Status ShowRejection(const absl::Status& refusal) = 0;
+
   // Records an unknown outcome for a mutating claim. `job` is the Job whose UID to record, or null.
   // `why` is a message for users.
   virtual api::PassResult Unaccounted(const api::Stored<api::Job>* job, absl::string_view why) = 0;

@@ -73,6 +73,7 @@ class FakeFamily final : public FamilyDispatch {
   }
 
   absl::Status ShowLeaseWait(bool) override { return absl::OkStatus(); }
+  absl::Status ShowRejection(const absl::Status&) override { return absl::OkStatus(); }
   absl::Status WriteClaim(ClaimEdit edit, api::Site site) override {
     asked_at.insert(absl::StrCat(site.file, ":", site.line));
     api::ActiveOperation next = claim();

@@ -1,6 +1,7 @@
 #include "lifecycle/dispatch/pod_trouble.h"
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
 
@@ -17,16 +18,29 @@ PodTrouble TroubleOf(const PodEvidence& evidence, const PodTrouble& shown) {
   return {.reason = shown.reason};
 }
 
+std::optional<PodTrouble> UnlessShown(PodTrouble trouble, const PodTrouble& shown) {
+  if (Shortened(trouble.message) == shown.message) return std::nullopt;
+  return trouble;
+}
+
 }  // namespace
 
 PodTrouble ShownPodTrouble(const Conditions& conditions) {
   for (const api::Condition& condition : conditions) {
+    const std::string& reason = condition.reason();
     const bool is_trouble =
-        condition.reason() == kPodRefused || condition.reason() == kPodNotStarted;
+        reason == kJobRejected || reason == kPodRefused || reason == kPodNotStarted;
     if (is_trouble && condition.status() == api::condition_status::kTrue)
-      return {condition.reason(), condition.message()};
+      return {reason, condition.message()};
   }
   return {};
+}
+
+std::optional<PodTrouble> RejectionToShow(const absl::Status& refusal,
+                                          const Conditions& conditions) {
+  const std::string message =
+      absl::StrCat("the API server has rejected the Job: ", api::ApiErrorOf(refusal)->message);
+  return UnlessShown({kJobRejected, message}, ShownPodTrouble(conditions));
 }
 
 std::optional<PodTrouble> PodTroubleToShow(api::Client& client, const api::ActiveOperation& claim,
@@ -36,9 +50,7 @@ std::optional<PodTrouble> PodTroubleToShow(api::Client& client, const api::Activ
       claim.admission_snapshot(), &job.spec().template_());
   if (!evidence.ok()) return std::nullopt;
   const PodTrouble shown = ShownPodTrouble(conditions);
-  PodTrouble trouble = TroubleOf(*evidence, shown);
-  if (Shortened(trouble.message) == shown.message) return std::nullopt;
-  return trouble;
+  return UnlessShown(TroubleOf(*evidence, shown), shown);
 }
 
 }  // namespace lifecycle::dispatch

@@ -1,10 +1,10 @@
-// Computes the condition that reports a running Job whose Pod cannot start, or does not match the
-// admission snapshot.
+// Computes the condition that says why a claim has no working Pod: its Job is rejected, or the Pod
+// cannot start, or it does not match the admission snapshot.
 //
 // The condition is informational. The claim stays active, and its outcome is decided when the Job
 // finishes. Until then the kubelet keeps trying, so a Pod starts once its missing Secret exists.
 //
-// See: wait-for-a-running-job, follow-the-job-to-its-end,
+// See: report-a-refusal, wait-for-a-running-job, follow-the-job-to-its-end,
 // docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_DISPATCH_POD_TROUBLE_H_
@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
@@ -21,7 +22,8 @@
 
 namespace lifecycle::dispatch {
 
-// The condition reasons for a mismatched Pod, and for one that cannot start.
+// The condition reasons for a rejected Job, a mismatched Pod, and a Pod that cannot start.
+inline constexpr char kJobRejected[] = "JobRejected";
 inline constexpr char kPodRefused[] = "PodRefused";
 inline constexpr char kPodNotStarted[] = "PodNotStarted";
 
@@ -32,6 +34,11 @@ struct PodTrouble {
 
 // Returns the trouble that `conditions` show.
 PodTrouble ShownPodTrouble(const Conditions& conditions);
+
+// Returns the trouble of a claim whose Job the API server has rejected with `refusal`, or nullopt
+// if `conditions` is up to date. `refusal` must carry an api::ApiError.
+std::optional<PodTrouble> RejectionToShow(const absl::Status& refusal,
+                                          const Conditions& conditions);
 
 // Returns the trouble of the Pod of `job`, or nullopt if `conditions` is up to date or the Pods
 // cannot be listed. The next pass checks again.

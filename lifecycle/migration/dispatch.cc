@@ -9,6 +9,7 @@
 #include "lifecycle/dispatch/census.h"
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/evidence.h"
+#include "lifecycle/dispatch/pod_trouble.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/migration/approvals.h"
 #include "lifecycle/migration/inputs.h"
@@ -187,6 +188,15 @@ StepResult MigrationDispatch::Consume() {
       break;
   }
   return PassResult::Error(held.error);
+}
+
+absl::Status MigrationDispatch::ShowRejection(const absl::Status& refusal) {
+  const std::optional<dispatch::PodTrouble> trouble =
+      dispatch::RejectionToShow(refusal, pass_.status().conditions());
+  if (!trouble) return absl::OkStatus();
+  const Moment moment{pass_.NowMs(), pass_.metadata().generation()};
+  return pass_.WriteStatus(
+      [&](api::PtahMigrationStatus& next) { ShowPodTrouble(*trouble, moment, next); });
 }
 
 PassResult MigrationDispatch::Unaccounted(const api::Stored<api::Job>* job, absl::string_view why) {

@@ -10,6 +10,7 @@
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/evidence.h"
+#include "lifecycle/dispatch/pod_trouble.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/dispatch_failure.h"
@@ -51,6 +52,16 @@ absl::Status ClaimWork::WriteLeaseEpoch(const std::string& epoch, const rules::L
 
 absl::Status ClaimWork::ShowLeaseWait(bool waiting) {
   return pass_.ShowLeaseWait(waiting, claim().coordination_digest());
+}
+
+absl::Status ClaimWork::ShowRejection(const absl::Status& refusal) {
+  const std::optional<dispatch::PodTrouble> trouble =
+      dispatch::RejectionToShow(refusal, pass_.status().conditions());
+  if (!trouble) return absl::OkStatus();
+  return pass_.WriteStatus([&](api::PtahSchemaStatus& next) {
+    pass_.SetCondition(api::condition::kReconciliationFailed, true, trouble->reason,
+                       trouble->message, next);
+  });
 }
 
 absl::Status ClaimWork::ReadPlanOnce() {

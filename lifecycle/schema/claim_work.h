@@ -47,6 +47,7 @@ class ClaimWork final : public dispatch::FamilyDispatch {
   absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job) override;
   api::PassResult Refuse(rules::JobRefusal refusal, const absl::Status& why) override;
   dispatch::StepResult Consume() override;
+  absl::Status ShowRejection(const absl::Status& refusal) override;
   api::PassResult Unaccounted(const api::Stored<api::Job>* job, absl::string_view why) override;
   api::PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why) override;
 

@@ -47,7 +47,8 @@ constexpr Named kPassesRules[] = {
                    "Warning Event with the server's message.",
      .notes = "A rejection by a cluster policy, permission check, quota or third-party webhook "
               "lasts until a user acts, and users rarely read the manager's log. Load shedding is "
-              "transient and is not reported."},
+              "transient and is not reported. If the rejected write is the creation of a Job, the "
+              "status shows the message too, with the reason `JobRejected`."},
     {.name = "report-a-failed-pass",
      .definition = "If a pass fails because of what it read, emit the Warning Event "
                    "`ReconcileFailed` with the error.",

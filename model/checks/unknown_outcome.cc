@@ -14,6 +14,7 @@
 #include "lifecycle/api/names.h"
 #include "model/checks/queries.h"
 #include "model/checks/verdict.h"
+#include "sim/users/artifacts.h"
 
 namespace model {
 namespace {
@@ -143,6 +144,20 @@ void RefusalIsReported(const PassContext& context, Findings& findings) {
   });
 }
 
+// An Event expires, but the claim waits for its Job for as long as the rejection lasts.
+void RejectedJobIsShown(const PassContext& context, Findings& findings) {
+  if (!context.trace.create_refused || context.trace.forbidden.empty()) return;
+  const auto is_other_failure = [](const SentWrite& write) {
+    return !write.response.status.ok() && write.request.key.kind != api::Kind::kJob;
+  };
+  if (context.now.claim == nullptr || std::ranges::any_of(context.record.writes, is_other_failure))
+    return;
+  findings.Expect(sim::StatusShowsError(*context.now.object, context.trace.forbidden), [&] {
+    return absl::StrCat(context.Name(), ": its status does not show why its Job was rejected: ",
+                        context.trace.forbidden);
+  });
+}
+
 // Whether the manager has another state version than the resource, and so cannot follow its run.
 // Such an upgrade is not counted as a fault if another resource needs it to recover.
 bool StateVersionChanged(const PassTrace& trace) {
@@ -229,8 +244,9 @@ std::vector<PropertyInfo> UnknownOutcomeInvariants() {
        .definition = "A persistent rejection by the API server is reported to users.",
        .check = "A pass whose request is forbidden emits a Warning Event with the server's "
                 "message. If the write held a migration's known outcome, an Event also names that "
-                "outcome and its Job.",
-       .after_pass = {RefusalIsReported, RejectedOutcomeIsReported}},
+                "outcome and its Job. If it was the creation of a Job, and the status can be "
+                "written, the status has the message too.",
+       .after_pass = {RefusalIsReported, RejectedOutcomeIsReported, RejectedJobIsShown}},
   };
 }
 
