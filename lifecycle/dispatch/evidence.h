@@ -120,6 +120,7 @@ struct LogReading {
   State state = State::kLost;
   std::string text;
   int64_t retry_after_ms = 0;
+  std::string error = {};  // Why the read has failed, in the API server's words.
 };
 // Reads the log of the Pod in `evidence`. Returns kLost on NotFound, or once reads have failed for
 // `timing.log_loss_window_ms`, as tracked in `memory`.

@@ -574,7 +574,7 @@ constexpr Named kOutcomesRules[] = {
                    "`ResultUnreadable` and retry in five seconds.",
      .notes = "The log is lost if the API server reports that it does not exist, or after two "
               "minutes of errors. A restart resets that timer. A lost log is treated as a log "
-              "without a result."},
+              "without a result, and the status shows the API server's error."},
     {.name = "parse-the-frame",
      .definition =
          "Find the result frame for this operation and attempt in the log. If it is missing or "

@@ -31,6 +31,7 @@ removes the cause itself. A controller that keeps retrying with an old input fai
 | `known-error` | The executor reports an error code that the manager knows. |
 | `unknown-error` | The executor reports a new error code. An Apply has then already started. |
 | `no-result` | The executor runs out of memory, or hangs until the Job's deadline. |
+| `log-unreadable` | The executor does its work, but the API server cannot fetch its log. |
 | `no-effect` | The Apply succeeds, but no reading shows its last statement or file. |
 
 Each cell is a scenario, which crashes the manager before and after every write. The cell lists the
@@ -42,8 +43,8 @@ with all of them. The rows that start with `proof` are the readings after an App
 To combine a cell with other faults in [your own scenario](write-a-scenario.md), name it there,
 as in `lasting_failure: "schema-apply-no-effect"`.
 
-| operation | `never-starts` | `known-error` | `unknown-error` | `no-result` | `no-effect` |
-| --- | --- | --- | --- | --- | --- |
+| operation | never-starts | known-error | unknown-error | no-result | log-unreadable | no-effect |
+| --- | --- | --- | --- | --- | --- | --- |
 )";
 
 // Each row tries every correction that can reach it, in the column where that is most natural.
@@ -60,6 +61,10 @@ std::vector<Act> CorrectionsOf(const sim::FailureCell& cell) {
       return {operation.follows_an_apply ? Act::kRemoveCause : Act::kPushTag};
     case FailureMode::kNoResult:
       return {Act::kCorrectSpec};
+    case FailureMode::kLogUnreadable:
+      // The SQL of an Apply takes effect, so its resource recovers without a correction.
+      if (operation.is_apply) return {};
+      return {Act::kRemoveCause};
     case FailureMode::kNoEffect:
       return {Act::kPushTag, Act::kApprove, Act::kRemoveCause};
   }
@@ -71,6 +76,8 @@ std::pair<const char*, const char*> ResponseTo(const sim::FailureCell& cell) {
   const sim::FailingOperation& operation = *cell.operation;
   const bool is_schema = operation.family == sim::Family::kSchema;
   if (cell.mode == FailureMode::kNoEffect) return {"hold-back-a-repeated-apply", "claim-written"};
+  if (operation.is_apply && cell.mode == FailureMode::kLogUnreadable)
+    return {"read-the-log", is_schema ? "apply-unknown" : "run-accounted"};
   if (operation.is_apply && is_schema) return {"wait-after-a-failed-run", "apply-unknown"};
   if (operation.is_apply && cell.mode == FailureMode::kNoResult)
     return {"write-the-unresolved-record", "run-accounted"};
@@ -112,6 +119,7 @@ std::string TextOfCell(const sim::FailureCell& cell) {
   std::string text;
   for (const Act act : CorrectionsOf(cell))
     absl::StrAppend(&text, text.empty() ? "" : ", ", sim::ActName(act));
+  if (text.empty()) text = "none is needed";
   return absl::StrCat("[", text, "](../../scenarios/failures/", cell.Name(), ".textproto)");
 }
 

@@ -96,6 +96,8 @@ absl::string_view FailureModeName(FailureMode mode) {
       return "unknown-error";
     case FailureMode::kNoResult:
       return "no-result";
+    case FailureMode::kLogUnreadable:
+      return "log-unreadable";
     case FailureMode::kNoEffect:
       return "no-effect";
   }
@@ -117,7 +119,7 @@ std::span<const FailureCell> FailureCells() {
     std::vector<FailureCell> all;
     for (const FailingOperation& operation : kFailingOperations) {
       for (const FailureMode mode :
-           {kNeverStarts, kKnownError, kUnknownError, kNoResult, kNoEffect})
+           {kNeverStarts, kKnownError, kUnknownError, kNoResult, kLogUnreadable, kNoEffect})
         all.push_back({&operation, mode});
     }
     return all;
@@ -142,6 +144,8 @@ std::vector<std::string> CausesOf(FailureMode mode) {
       return {kLastingErrorMessage};
     case FailureMode::kNoResult:
       return {kOutOfMemoryReason, api::reason::kDeadlineExceeded};
+    case FailureMode::kLogUnreadable:
+      return {kKubeletUnreachableMessage};
     case FailureMode::kNoEffect:
       return {api::reason::kApplyHadNoEffect};
   }

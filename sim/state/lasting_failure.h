@@ -38,11 +38,12 @@ struct FailingOperation {
 
 // A column of the table.
 enum class FailureMode : uint8_t {
-  kNeverStarts,   // The kubelet cannot create the container.
-  kKnownError,    // The executor reports FailingOperation::known_code.
-  kUnknownError,  // The executor reports a code that the manager has never seen.
-  kNoResult,      // The executor runs out of memory, or hangs until its Job's deadline.
-  kNoEffect,      // The Apply succeeds, but no reading shows its last statement or file.
+  kNeverStarts,    // The kubelet cannot create the container.
+  kKnownError,     // The executor reports FailingOperation::known_code.
+  kUnknownError,   // The executor reports a code that the manager has never seen.
+  kNoResult,       // The executor runs out of memory, or hangs until its Job's deadline.
+  kLogUnreadable,  // The executor does its work, but the API server cannot fetch its log.
+  kNoEffect,       // The Apply succeeds, but no reading shows its last statement or file.
 };
 
 struct FailureCell {
@@ -64,10 +65,11 @@ std::optional<int32_t> FailureCellNamed(absl::string_view name);
 // Returns the name of a column, such as "never-starts".
 absl::string_view FailureModeName(FailureMode mode);
 
-// What the kubelet and the executor say about a failure.
+// What the kubelet, the executor and the API server say about a failure.
 inline constexpr char kCannotCreateMessage[] = "the runtime cannot create the container";
 inline constexpr char kLastingErrorMessage[] = "the operation keeps failing for this input";
 inline constexpr char kUnknownErrorCode[] = "NewKindOfError";
+inline constexpr char kKubeletUnreachableMessage[] = "i/o timeout";
 inline constexpr char kOutOfMemoryReason[] = "OOMKilled";
 
 // Returns the texts of which a status must show one in order to name the failure's cause.
