@@ -1,6 +1,7 @@
 """Interrupts the reference runner on a real PostgreSQL server, and checks what it leaves behind."""
 
 import contextlib
+import hashlib
 import itertools
 import os
 import select
@@ -21,9 +22,11 @@ READY_FOR_QUERY = b"Z\0\0\0\x05"
 # The commands of docs/lifecycle/troubleshooting.md.
 TAKE_LOCK = "SELECT pg_try_advisory_lock(1886675304);"
 FIND_FILE = "SELECT version FROM ptah_history WHERE dirty;"
-RECORD_FILE = "UPDATE ptah_history SET dirty = false WHERE version = VERSION;"
+RECORD_FILE = ("UPDATE ptah_history SET dirty = false, checksum = 'sha256:SUM' "
+               "WHERE version = VERSION;")
 REMOVE_ROW = "DELETE FROM ptah_history WHERE version = VERSION;"
-FIND_HOLDER = ("SELECT pid, state, query FROM pg_stat_activity JOIN pg_locks USING (pid) "
+FIND_HOLDER = ("SELECT pid, application_name, client_addr, state, query "
+               "FROM pg_stat_activity JOIN pg_locks USING (pid) "
                "WHERE locktype = 'advisory' AND objid = 1886675304 "
                "AND datname = current_database();")
 END_HOLDER = "SELECT pg_terminate_backend(PID);"
@@ -59,6 +62,12 @@ def psql_session():
             return next(iter(list(iter(psql.stdout.readline, ".\n"))), "").strip()
 
         yield ask
+
+
+def record_file(version, text):
+    """Returns the page's command that records the file with this text as applied."""
+    checksum = hashlib.sha256(text.encode()).hexdigest()
+    return RECORD_FILE.replace("VERSION", version).replace("SUM", checksum)
 
 
 def kill_during_slow_statement(runner, text, mode, timing):
@@ -98,7 +107,7 @@ def test_sql_that_commits_after_a_kill_is_not_repeated(runner, text, mode, timin
         wait_until(lambda: ask(TAKE_LOCK) == "t")
         assert orders() == 1, "the statement commits after the kill"
         if version := ask(FIND_FILE):
-            ask(RECORD_FILE.replace("VERSION", version))
+            ask(record_file(version, text))
     runner.assert_run(runner.perform("migration-apply"), "up-to-date", [])
     assert orders() == 1
 
@@ -106,13 +115,31 @@ def test_sql_that_commits_after_a_kill_is_not_repeated(runner, text, mode, timin
 def test_a_file_runs_again_after_its_session_is_ended(runner):
     kill_during_slow_statement(runner, SLOW_INSERT, "none", "NOT DEFERRABLE")
     with psql_session() as ask:
-        ask(END_HOLDER.replace("PID", ask(FIND_HOLDER).split("|")[0]))
+        pid, application, *_ = ask(FIND_HOLDER).split("|")
+        assert application == "ptah-runner"
+        ask(END_HOLDER.replace("PID", pid))
         wait_until(lambda: ask(TAKE_LOCK) == "t")
         assert orders() == 0
         ask(REMOVE_ROW.replace("VERSION", ask(FIND_FILE)))
     open_gate()
     runner.assert_run(runner.perform("migration-apply"), "applied", [1])
     assert orders() == 1
+
+
+def test_a_corrected_file_that_was_completed_by_hand_counts_as_applied(runner):
+    sql("CREATE TABLE orders (n int)")
+    runner.settings["transaction_mode"] = "none"
+    misspelled = "INSERT INTO orders VALUES (1); COMMIT; INSERT INTO odrers VALUES (2)"
+    corrected = misspelled.replace("odrers", "orders")
+    runner.approve(misspelled)
+    runner.perform("migration-apply", "RunUncertain")
+    runner.approve(corrected)
+    with psql_session() as ask:
+        wait_until(lambda: ask(TAKE_LOCK) == "t")
+        ask("INSERT INTO orders VALUES (2);")
+        ask(record_file(ask(FIND_FILE), corrected))
+    runner.assert_run(runner.perform("migration-apply"), "up-to-date", [])
+    assert orders() == 2
 
 
 def test_a_reading_leaves_a_concurrent_index_valid(runner):
