@@ -11,7 +11,7 @@ namespace reports {
 namespace {
 
 void SetStep(const std::string& label, engine::TimelineStep& step) {
-  step.set_who("person");
+  step.set_who("user");
   step.set_step(label);
 }
 

@@ -118,7 +118,7 @@ def test_a_fault_without_a_write_is_drawn_where_it_acts(try_program, reports):
     _, result = run_case(try_program, case, reports)
     steps = result["causes"][0]["comparison"]["failing"]
     fault, = (at for at, step in enumerate(steps) if step.get("faults"))
-    assert "person" in [step["actor"] for step in steps[fault:fault + 2]], steps
+    assert "user" in [step["actor"] for step in steps[fault:fault + 2]], steps
 
 
 @pytest.mark.parametrize(("name", "code", "line"), [

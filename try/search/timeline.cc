@@ -31,7 +31,7 @@ const char* WhoOf(const WriteRecord& write) {
   if (IsControllers(write)) return "controller";
   switch (write.by()) {
     case WriteRecord::USER:
-      return "person";
+      return "user";
     case WriteRecord::CLUSTER:
       return "cluster";
     default:

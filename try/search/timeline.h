@@ -28,7 +28,7 @@ struct HistoryStep {
   };
   Key key;
   size_t segment = 0;  // Index into the history.
-  std::string actor;   // "controller", "person", "cluster" or "external".
+  std::string actor;   // "controller", "user", "cluster" or "external".
   std::string label;
   bool is_own_write = false;
   std::string response = {};  // Set if the controller's write was lost or rejected.
