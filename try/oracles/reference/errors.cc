@@ -34,7 +34,7 @@ Problem ErrorProblem(const std::string& text) {
 }
 
 Problem UnservedApiProblem(const std::string& evidence) {
-  return ErrorProblem("the controller needs an API that is not served (add it with --crds): " +
+  return ErrorProblem("the controller needs an API that is not served (add its CRD to `crds`): " +
                       evidence);
 }
 

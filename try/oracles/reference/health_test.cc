@@ -170,7 +170,7 @@ TEST(HealthTest, AnUnservedApiCountsIfItIsWatchedOrListedInALoop) {
   const std::string api = "unserved_apis {resource: 'things' group_version: 'a.dev/v1' ";
   const std::string loop = api + "plain_lists " + StreakOf(5, 100) + "}";
   const auto is_reported = ElementsAre(
-      "the controller needs an API that is not served (add it with --crds): things of a.dev/v1");
+      "the controller needs an API that is not served (add its CRD to `crds`): things of a.dev/v1");
   EXPECT_THAT(ProblemsOf(api + "}"), is_reported);
   EXPECT_THAT(ProblemsOf(loop), is_reported);
   EXPECT_THAT(ProblemsOf(api + "} " + loop), is_reported);

@@ -273,7 +273,8 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
   std::string text = absl::StrCat(TitleOf(SubjectOf(object)), when, " with  ",
                                   DescribeOutcome(object, *generation.view, run));
   if (!changes.HasAnyWhileCurrent(generation)) {
-    absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step);
+    absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step,
+                    ", so check that it has not ignored that step");
   } else if (StatesSuccess(object) && !IsConditionOfController(object, changes, achievements)) {
     text += "; the controller did not write that condition";
   }
