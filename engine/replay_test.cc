@@ -132,7 +132,12 @@ TEST(SubstitutesTest, AMissingFaultIsTriedEverywhere) {
             (std::vector<State>{"a fails; b; ", "a; b fails; "}));
 }
 
-TEST(SubstitutesTest, AFaultThatFitsStaysAtItsLabel) {
+TEST(SubstitutesTest, ACrashThatFitsIsTriedEverywhere) {
+  EXPECT_EQ(EndsOfSubstitutes({"pass", {}, {1, "stop after a"}, {}}, {"a", "b"}),
+            (std::vector<State>{"a; ", "a; b; "}));
+}
+
+TEST(SubstitutesTest, AChoiceThatFitsStaysAtItsLabel) {
   const PathEntry saved = {"pass", {{0, "b", 1, 2, "fails"}}, {1, "stop after gone"}, {}};
   EXPECT_EQ(EndsOfSubstitutes(saved, {"a", "b", "c"}),
             (std::vector<State>{"a; b fails; ", "a; b fails; c; "}));

@@ -134,7 +134,7 @@ std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResu
   const auto [step, offered, was_gone] = *result.substitution;
   const bool holds = result.outcome == model::ReplayResult::Outcome::kHolds;
   return absl::StrCat(text, "; the saved fault of step ", step,
-                      was_gone ? " no longer fits" : " fits several places", ", so the replay ",
+                      was_gone ? " no longer fits" : " does no harm", ", so the replay ",
                       holds
                           ? absl::StrCat("has tried all faults of that kind there (", offered, ")")
                           : "has tried other variants of that step, and shows one that fails");

@@ -58,7 +58,7 @@ struct ReplayResult {
   struct Substitution {
     size_t step = 0;
     size_t offered = 0;     // The number of substitutes.
-    bool was_gone = false;  // Otherwise the step has several places with the saved label.
+    bool was_gone = false;  // Otherwise it fits, but does no harm.
   };
   Outcome outcome = Outcome::kHolds;
   std::optional<Substitution> substitution;
