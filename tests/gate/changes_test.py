@@ -148,6 +148,26 @@ def test_a_fault_without_a_substitute_is_never_dropped(gate):
     assert file.read_text() == schedule
 
 
+def failing_schedule(gate, exchange):
+    """Returns the header and the steps of a schedule that fails with two steps exchanged."""
+    gate.report(1, f"gate schema-always --faults-max 1 --exchange {exchange}")
+    text = (gate.directory / "schedules/latest/1.schedule").read_text()
+    header, *steps = text.partition("\nstep_count")[0].split("\nstep ")
+    return header, steps
+
+
+def replay(gate, code, header, steps):
+    text = "\nstep ".join([header, *steps]) + f"\nstep_count: {len(steps)}\n"
+    (gate.directory / "edited.schedule").write_text(text)
+    return gate.report(code, "replay edited.schedule")
+
+
+def test_a_replay_fails_if_the_place_of_its_fault_has_moved_to_a_later_pass(gate):
+    header, steps = failing_schedule(gate, "mark,create")
+    printed = replay(gate, 1, header, steps[2:])
+    assert "the saved fault of step 1 no longer fits" in printed
+
+
 def build_the_guides_versions(directory):
     """Returns the gate with the guide's bug, with its fix, with its declaration too, and with a
     counter in the place of the fix."""
