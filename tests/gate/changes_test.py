@@ -168,6 +168,11 @@ def test_a_replay_fails_if_the_place_of_its_fault_has_moved_to_a_later_pass(gate
     assert "the saved fault of step 1 no longer fits" in printed
 
 
+def test_a_replay_fails_if_its_violation_comes_after_the_last_step(gate):
+    header, steps = failing_schedule(gate, "confirm,record")
+    assert "violated: recorded-job-was-read-back" in replay(gate, 1, header, steps[2:])
+
+
 def build_the_guides_versions(directory):
     """Returns the gate with the guide's bug, with its fix, with its declaration too, and with a
     counter in the place of the fix."""
