@@ -73,6 +73,7 @@ struct ReplayResult {
   std::vector<std::pair<Excuse, size_t>> excused;
   std::vector<engine::Fact> end_state;  // See EndFacts().
   engine::Schedule recorded;            // The schedule re-recorded, without mismatched entries.
+  std::vector<size_t> skipped;          // The positions of those entries.
 
   // With ReplayRequest::shows_setup: the steps before the schedule's first. The last one is step
   // -1.

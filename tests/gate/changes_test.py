@@ -148,6 +148,15 @@ def test_a_fault_without_a_substitute_is_never_dropped(gate):
     assert file.read_text() == schedule
 
 
+def test_saving_a_diverged_regression_names_each_step_that_it_loses(gate):
+    shutil.copytree(TREE / "scenarios", gate.directory / "scenarios")
+    file = gate.directory / "scenarios/regressions/policy-deleted-before-an-adoption.schedule"
+    file.write_text(file.read_text().replace('"rebuild the', '"break the').replace(
+        '"delete-policy', '"drop-policy'))
+    printed = gate.report(0, f"replay {file} --save-regression {file.stem}", gate.directory)
+    assert re.findall(r"left out step \d+: (\S+)", printed) == ["break", "drop-policy"]
+
+
 def failing_schedule(gate, exchange):
     """Returns the header and the steps of a schedule that fails with two steps exchanged."""
     gate.report(1, f"gate schema-always --faults-max 1 --exchange {exchange}")
