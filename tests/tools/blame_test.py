@@ -111,6 +111,15 @@ def test_it_prints_only_the_lines_of_the_bug(checkout, bug, lines):
     assert (code, added) == (1, lines), printed
 
 
+def test_a_renaming_in_the_faulty_function_is_not_blamed(checkout):
+    lines = ["int old = 1", "int x = 1", "++old", "int y = 1", "return old + x * y"]
+    checkout.edit(("b.cc", "  return 3;\n", "".join(f"  {line};\n\n" for line in lines)))
+    checkout.commit()
+    checkout.edit(("b.cc", "old", "sum"), ("b.cc", "x = 1", "x = 10"), ("b.cc", "y = 1", "y = 10"))
+    code, added, printed = checkout.blame()
+    assert (code, added) == (1, ["int x = 10;", "int y = 10;"]), printed
+
+
 def test_a_deleted_file_is_restored(checkout):
     checkout.edit(("0.cc", "", "int One() { return 1; }\n"), ("a.cc", "return 1;", "return One();"))
     checkout.commit()

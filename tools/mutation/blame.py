@@ -69,14 +69,19 @@ def delta_debug(parts, fails):
     return parts
 
 
-def smallest_failing(groups, fails):
-    """Returns the fewest hunks of `groups` for which `fails` is true."""
+def smallest_failing(diff, fails):
+    """Returns the fewest suspects of `diff` for which `fails` is true."""
     def groups_fail(some):
         return fails([hunk for group in some for hunk in group])
 
     # A prefix that does not build can make an innocent group look needed.
-    needed = delta_debug(shortest_failing_prefixes(groups, groups_fail), groups_fail)
-    return delta_debug([hunk for group in needed for hunk in group], fails)
+    needed = delta_debug(shortest_failing_prefixes(diff.groups(), groups_fail), groups_fail)
+    hunks = [hunk for group in needed for hunk in group]
+    # Delta debugging undoes only neighbours together, but the hunks of a renaming lie apart.
+    for renaming in diff.renamings(hunks):
+        if fails(rest := [hunk for hunk in hunks if hunk not in renaming]):
+            hunks = rest
+    return delta_debug(hunks, fails)
 
 
 def replay(program, arguments, scratch):
@@ -146,7 +151,7 @@ def blame(options, scratch):
     if trials.fails([]):
         return give_up(f"the schedule also fails with lifecycle/ as it is in {options.base}, so "
                        "the cause is older, in a proto or outside lifecycle/")
-    guilty = diff.with_definitions(smallest_failing(diff.groups(), trials.fails))
+    guilty = diff.with_definitions(smallest_failing(diff, trials.fails))
     print(f"{len(guilty)} of the {len(diff.hunks)} hunks in lifecycle/ since {options.base} "
           f"{'makes' if len(guilty) == 1 else 'together make'} the schedule violate "
           f"{', '.join(sorted(trials.wanted))}:")

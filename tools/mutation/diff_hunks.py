@@ -140,6 +140,13 @@ class Diff:
         return sorted((group.hunks for group in groups),
                       key=lambda hunks: (any(one.file.endswith(".h") for one in hunks), hunks))
 
+    def renamings(self, hunks):
+        """Returns for each removed name the set of `hunks` that remove it. No part of such a set
+        builds alone."""
+        names = self.unshared_names & names_in(line for hunk in hunks for line in hunk.removed)
+        return [{hunk for hunk in hunks if name in names_in(hunk.removed)}
+                for name in sorted(names)]
+
     def with_definitions(self, hunks):
         """Returns `hunks` and the inert ones that define their new names, sorted."""
         hunks = set(hunks)
