@@ -186,7 +186,8 @@ absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::
   if (!merged.filtered() && !merged.quick()) RETURN_IF_ERROR(AddMissingRegressions(merged));
   merged.clear_coverage();
   JoinSwarm(merged);
-  if (!merged.filtered() && (merged.whole() || merged.quick())) WalkToHarm({}, merged);
+  if (merged.leaves_walks_to_merge()) WalkToHarm({}, merged);
+  merged.clear_leaves_walks_to_merge();
   return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
                     std::move(merged));
 }

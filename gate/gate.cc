@@ -136,10 +136,10 @@ Scope ScopeOf(const GateOptions& options) {
 }
 
 // Whether random walks would stay within what the user has asked for. They have their own faults,
-// and all assumptions. `merge` walks for the shards.
+// and all assumptions.
 bool MayWalkToHarm(const GateOptions& options) {
   const bool has_limit = options.faults_max || options.states_max || !options.stop_at.empty();
-  return !has_limit && !AltersTheModel(options) && !options.swarm && options.shard.empty();
+  return !has_limit && !AltersTheModel(options) && !options.swarm;
 }
 
 // Loads the named scenarios and applies --drop-assumption.
@@ -293,7 +293,8 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   } else {
     ExploreScenarios(options, request, report);
   }
-  if (MayWalkToHarm(options) && !request.IsInterrupted()) WalkToHarm(request, report);
+  if (MayWalkToHarm(options) && !request.IsInterrupted())
+    shard ? report.set_leaves_walks_to_merge(true) : WalkToHarm(request, report);
   report.set_interrupted(request.IsInterrupted());
   if (report.interrupted()) {
     report.set_whole(false);

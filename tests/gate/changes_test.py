@@ -246,3 +246,7 @@ def test_walks_find_the_harm_behind_a_failed_script(directory):
     assert "the what-if script at" in bug.report(4, command + " --faults-max 1")
     assert re.search("harm +breaks the guarantee .*seen in +1 scenario: swarm",
                      bug.report(1, command + " --quick"), re.DOTALL)
+    for shard in "12":
+        bug.call(*command.split(), "schema-always", "--quick", f"--shard={shard}/2",
+                 f"--json={shard}.json")
+    assert re.search("harm +breaks the guarantee", bug.report(1, "merge 1.json 2.json"))
