@@ -126,7 +126,8 @@ std::vector<std::string> ApplyConditions() {
           "The process may stay down for any length of time. Recovery then meets no fault.",
           "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "
           "deletion, are covered only where the list below names them.",
-          "\"Never\" and \"always\" hold under any fault except a restore from a backup."};
+          "\"Never\" and \"always\" hold under any fault that the gate's assumptions allow, except "
+          "a restore from a backup."};
 }
 
 // Returns the first of `rows` that matches a write which opens `window`, or null.
