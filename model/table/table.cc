@@ -17,6 +17,7 @@
 #include "model/search/explore.h"
 #include "model/search/witness.h"
 #include "model/table/cells.h"
+#include "sim/state/lasting_failure.h"
 
 namespace model {
 namespace table {
@@ -109,6 +110,9 @@ bool MeetsTheConditions(const Scenario& scenario) {
     return act.what() == sim::ActName(sim::Act::kInstallCrds) ||
            act.what() == sim::ActName(sim::Act::kStopInjection);
   };
+  // Each recovery would meet that fault.
+  const std::optional<int32_t> cell = sim::FailureCellNamed(scenario.lasting_failure());
+  if (cell && sim::FailureCells()[*cell].mode == sim::FailureMode::kLogUnreadable) return false;
   return scenario.others().empty() && scenario.foreign() == Scenario::NOTHING &&
          scenario.clock_ahead_seconds() == 0 && scenario.dropped_assumptions().empty() &&
          !scenario.world().lingering_pods() &&

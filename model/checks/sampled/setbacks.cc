@@ -45,6 +45,17 @@ void CheckEarlyRefresh(const PassContext& pass, Fields& setbacks) {
   setbacks.Expect("refreshes before it is due", NextTimeOf(pass.start) <= pass.WallMs());
 }
 
+// Whether the pass meets a log that it cannot read. If a lasting failure is the cause, the search
+// has counted no fault for it.
+bool HasUnreadableLog(const PassContext& pass) {
+  if (pass.start.claim == nullptr) return false;
+  return std::ranges::any_of(PodsOf(pass.begin(), pass.start.claim->job_uid()),
+                             [&](const api::Pod* pod) {
+                               const auto* log = pass.begin().logs.Get(pod->metadata().uid());
+                               return log != nullptr && log->unreadable;
+                             });
+}
+
 void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& setbacks) {
   const WriteSet writes = pass.trace.writes;
   for (const SentWrite& write : record.writes) {
@@ -89,7 +100,8 @@ Fields SetbacksOf(const PassRecord& record, bool fault_free) {
     return setbacks;
   if (observed != 0) CheckEarlyRefresh(pass, setbacks);
   // A user who ends a proof causes a Warning and the loss of the plan.
-  if (fault_free && !trace.writes.Has(Write::kProofWaived)) CheckFaultFree(pass, record, setbacks);
+  if (fault_free && !HasUnreadableLog(pass) && !trace.writes.Has(Write::kProofWaived))
+    CheckFaultFree(pass, record, setbacks);
   return setbacks;
 }
 
