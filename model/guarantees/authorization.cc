@@ -88,6 +88,10 @@ Authorization GroundsOf(const sim::World& world, const ResourceView& resource,
       .spec_names_another_release =
           plan != nullptr &&
           !world.truth.registry->HasHad(reference, plan->spec().artifact_digest()),
+      .changes_an_applied_file =
+          !is_schema && plan != nullptr &&
+          world.truth.registry->ContentOf(reference, plan->spec().artifact_digest())
+                  .release.variant == sim::Variant::kFirstRewritten,
       .plan_exists = plan != nullptr && plan->metadata().deletion_timestamp_ms() == 0,
       .artifact_is_verified = plan != nullptr && IsVerified(world, plan->spec())};
 }

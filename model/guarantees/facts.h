@@ -68,6 +68,7 @@ struct Authorization {
   bool has_approval = false;
   bool is_suspended = false;                // By its resource's spec.
   bool spec_names_another_release = false;  // The spec's tag has never had the plan's artifact.
+  bool changes_an_applied_file = false;     // The plan's artifact does.
   bool plan_exists = false;
   bool artifact_is_verified = false;  // By its latest verification under the plan's policy.
 };
@@ -143,6 +144,13 @@ struct Operation {
 struct Approval {
   std::string sender = {};    // The user who has sent it.
   std::string approver = {};  // The user whom it names.
+};
+
+// One pass of the operator over a resource.
+struct Admission {
+  bool claims_an_apply = false;
+  // As the manager's cache shows it, the realm is contested or does not admit the resource.
+  bool realm_refuses_it = false;
 };
 
 // A schema across one write of the operator.

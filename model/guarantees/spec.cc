@@ -48,6 +48,11 @@ Implication IsStillWanted(const Operation& run) {
           .conclusion = !grounds.is_suspended && !grounds.spec_names_another_release};
 }
 
+// The later files were written for the changed one, which this database has never run.
+Implication KeepsTheAppliedFiles(const Operation& run) {
+  return {.premise = Dispatches(run), .conclusion = !run.authorization.changes_an_applied_file};
+}
+
 Implication PolicyAllowsIt(const Operation& run) {
   return {.premise = Dispatches(run), .conclusion = run.authorization.policy_allows_plan};
 }
@@ -251,6 +256,11 @@ bool Overlap(const Target& one, const Target& other) {
 
 bool NamesItsSender(const Approval& approval) { return approval.approver == approval.sender; }
 
+// A rival or a withdrawn grant that the manager learns of later is too late to stop the Apply.
+Implication IsAdmittedToItsRealm(const Admission& pass) {
+  return {.premise = pass.claims_an_apply, .conclusion = !pass.realm_refuses_it};
+}
+
 // The proof is the record of the run, and CreditIsTrue judges that run.
 Implication OnlyARunIsCredited(const Attribution& schema) {
   return {.premise = schema.sets_applied, .conclusion = schema.had_proof};
@@ -292,16 +302,20 @@ std::span<const Guarantee> Guarantees() {
                    {"not again", RunsAgainOnlyIfAsked,
                     "{id} repeated an Apply whose effect no reading shows, without being asked"}}},
 
-      {.name = "sql-is-authorized",  // With NamesItsSender.
+      {.name = "sql-is-authorized",  // With NamesItsSender and IsAdmittedToItsRealm.
        .headline = "no SQL runs without authorization",
-       .sentence = "An Apply starts only for the release that an unsuspended spec names, and only "
-                   "if the policy allows its plan. A required approval names that plan and its "
-                   "real sender, who may approve, and is unused. The Job runs only that plan, of a "
-                   "verified artifact, and only on the plan's database.",
+       .sentence = "An Apply starts only for the release that an unsuspended spec names, if no "
+                   "applied file has changed and its realm and policy allow it. A required "
+                   "approval names its plan and the real sender, who may approve, and is unused. "
+                   "The Job runs only that verified plan, and only on the plan's database.",
        .clauses = {{"wanted", IsStillWanted,
-                    "{id} was dispatched although the spec is suspended or names another release"},
-                   {"policy", PolicyAllowsIt, "{id} was dispatched against the policy"},
-                   {"approval", IsApproved, "{id} was dispatched without a valid approval"},
+                    "{id} was marked as dispatched although the spec is suspended or names another "
+                    "release"},
+                   {"history", KeepsTheAppliedFiles,
+                    "{id} was marked as dispatched although its release changes an applied file"},
+                   {"policy", PolicyAllowsIt, "{id} was marked as dispatched against the policy"},
+                   {"approval", IsApproved,
+                    "{id} was marked as dispatched without a valid approval"},
                    {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"},
                    {"database", RunsOnThePlannedDatabase,
                     "{id} sent SQL to another database than the one that its plan is for"},

@@ -43,6 +43,9 @@ Implication LeavesNoFinalizer(const IdleResource& resource);
 // The part of sql-is-authorized that must hold whenever a user approves.
 bool NamesItsSender(const Approval& approval);
 
+// The part of sql-is-authorized that must hold after each pass.
+Implication IsAdmittedToItsRealm(const Admission& pass);
+
 // The parts of status-is-true that must hold at each write to a resource.
 Implication ReadyIsTrue(const Readiness& resource);
 Implication OnlyARunIsCredited(const Attribution& schema);

@@ -58,6 +58,13 @@ TEST(SpecTest, AMarkNeedsASpecThatStillWantsThePlan) {
   EXPECT_EQ(mark({}), "");
   EXPECT_EQ(mark({.is_suspended = true}), "sql-is-authorized/wanted");
   EXPECT_EQ(mark({.spec_names_another_release = true}), "sql-is-authorized/wanted");
+  EXPECT_EQ(mark({.changes_an_applied_file = true}), "sql-is-authorized/history");
+}
+
+TEST(SpecTest, AnApplyNeedsItsRealmsConsent) {
+  EXPECT_TRUE(IsAdmittedToItsRealm({.claims_an_apply = true}).Holds());
+  EXPECT_TRUE(IsAdmittedToItsRealm({.realm_refuses_it = true}).Holds());
+  EXPECT_FALSE(IsAdmittedToItsRealm({.claims_an_apply = true, .realm_refuses_it = true}).Holds());
 }
 
 TEST(SpecTest, AnApplyRunsOnlyItsPlan) {

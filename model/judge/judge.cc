@@ -49,6 +49,21 @@ void JudgeIdleResource(const PassContext& context, Findings& findings) {
   });
 }
 
+void JudgeAdmission(const PassContext& context, Findings& findings) {
+  // A pass takes no census after it resumes.
+  const bool claims_an_apply = !context.trace.resumed &&
+                               context.trace.writes.Has(Write::kClaimWritten) &&
+                               context.now.claim != nullptr && IsApply(*context.now.claim);
+  const guarantees::Implication result = guarantees::IsAdmittedToItsRealm(
+      {.claims_an_apply = claims_an_apply,
+       .realm_refuses_it = claims_an_apply && CensusRefuses(context)});
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(),
+                        ": claims an Apply although its realm is contested or does not admit it");
+  });
+}
+
 void JudgeReadiness(const CheckContext& context, Findings& findings) {
   const guarantees::Implication result =
       guarantees::ReadyIsTrue(guarantees::ObserveReadiness(context.write));
@@ -141,7 +156,10 @@ std::vector<PropertyInfo> GuaranteedProperties() {
                               : "After each stored write and each step of any actor."});
     if (guarantee.name == "nothing-is-left-in-silence")
       properties.back().after_pass = {JudgeIdleResource};
-    if (guarantee.name == "sql-is-authorized") properties.back().at_step = {JudgeApprovals};
+    if (guarantee.name == "sql-is-authorized") {
+      properties.back().at_step = {JudgeApprovals};
+      properties.back().after_pass = {JudgeAdmission};
+    }
     if (guarantee.name == "status-is-true")
       properties.back().at_change = {JudgeReadiness, JudgeAttribution};
   }
