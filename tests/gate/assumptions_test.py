@@ -164,14 +164,20 @@ def test_each_has_a_replayable_counterexample(gate, name, properties):
 # harm. These go on to a second Apply of the same resource, or to that of a neighbour.
 MIGRATION = """family: MIGRATION files { version: 1 statements: 1 }
                person { what: "undo" } person { what: "acknowledge" }"""
-NEIGHBOUR = """realm { sharing: "Shared" } shared_realm: true
-               others { family: %s shared_realm: true }"""
+NEIGHBOUR = "shared_realm: true others { family: %s shared_realm: true }"
 LATER_APPLIES = {
     "schema-again": "family: SCHEMA statements: 1",
+    "schema-unseen": 'family: SCHEMA statements: 1 lasting_failure: "schema-apply-no-effect"',
     "migration-again": MIGRATION,
+    "transaction-again": MIGRATION.replace("statements: 1", "statements: 1 transactional: true"),
     "schema-neighbour": "family: SCHEMA statements: 1 files { version: 1 statements: 1 } "
                         + NEIGHBOUR % "MIGRATION",
     "migration-neighbour": f"{MIGRATION} statements: 1 " + NEIGHBOUR % "SCHEMA",
+}
+# Beside the faults that --drop-assumption adds.
+ALSO_NEEDS = {
+    "namespace-outlives-its-runs": 'person { what: "delete-namespace" } faults_max: 2',
+    "deletion-is-not-forced": 'person { what: "delete" } faults_max: 2',
 }
 
 
@@ -180,14 +186,15 @@ LATER_APPLIES = {
 def test_the_docs_list_every_guarantee_that_depends_on_it(gate, name):
     for scenario, fields in LATER_APPLIES.items():
         (gate.directory / f"{scenario}.textproto").write_text(f"""
-                about: "A later Apply." policy: "Always" operations: 2 faults_max: 1
-                world {{ slow_runs: true }} {fields}""")
+                about: "A later Apply." policy: "Always" operations: 2
+                world {{ slow_runs: true }} {fields} {ALSO_NEEDS.get(name, "faults_max: 1")}""")
     done = gate.call("gate", *(f"{scenario}.textproto" for scenario in LATER_APPLIES),
                      "--drop-assumption", name, "--states-max=20000", "--json=json")
     assert done.returncode in (0, 1, 3), done.stderr  # 3: a search has reached its limit.
     guarantees = result_of(gate)["gate"]["guarantees"]
     broken = {one["name"] for one in guarantees if one["status"] == "violated"}
     listed = {one["name"] for one in guarantees if name in one["depends_on"]}
+    assert broken, f"no guarantee fails without {name}, so these scenarios do not break it"
     assert broken <= listed, f"without {name}, {broken} fail, but the docs list only {listed}"
     if name == "sessions-hold-the-database-lock":
         assert broken >= {"sql-runs-once", "one-executor-per-realm"}, broken
