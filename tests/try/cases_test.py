@@ -158,6 +158,19 @@ def test_an_edit_after_that_of_a_child_is_compared(try_program, reports, variant
     assert (is_reported, "WARNING" in run.stdout) == (variant == "faulty",) * 2, run.stdout
 
 
+@pytest.mark.parametrize("variant", ["faulty", "fixed"])
+def test_a_child_is_deleted_before_the_user_edits_it(try_program, reports, variant):
+    label = {"patch": {"object": "ConfigMap/shop/settings",
+                       "merge": {"metadata": {"labels": {"team": "a"}}}}}
+    settings = table.campaign("unwatched-child", {"steps": [label, *table.CHANGE["steps"]]},
+                              table.only("deleted-child"), variant=variant)
+    config = try_setup.write_config(reports, *settings)
+    run = subprocess.run([try_program, "try", "--schedule-dir", reports, config],
+                         cwd=CASES, text=True, check=True, capture_output=True)
+    is_reported = "ConfigMap shop/settings is repaired only after a restart" in run.stdout
+    assert (is_reported, "WARNING" in run.stdout) == (variant == "faulty",) * 2, run.stdout
+
+
 def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, reports):
     settings = table.campaign("rolls-and-deletes", table.only("crash"),
                               {"steps": [{"apply": "objects/login.yaml"}]})

@@ -77,7 +77,7 @@ std::vector<size_t> SampledOwnWrites(const PlanInput& input);
 std::vector<size_t> FirstOwnWrites(const PlanInput& input);
 
 // Those of FirstOwnWrites that create or update a child. A child is an object that only the
-// controller creates, and that lasts until convergence.
+// controller creates, that the user has not edited so far, and that lasts until convergence.
 std::vector<size_t> WritesToChildren(const PlanInput& input);
 
 // Keeps the first of `writes` for each verb, kind and subresource.
