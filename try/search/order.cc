@@ -231,10 +231,11 @@ class Counters {
  public:
   Candidate CandidateFor(const RatedRun& run, RunIndex index) {
     const Step step = {index.plan, run.step};
+    const bool tests_watch = run.kind.rank == RankOf(kDeletedChild.name);
     return {.index = index,
             .run = &run,
             .in_workload = &in_workload_[index.plan],
-            .of_kind = &of_kind_[run.kind],
+            .of_kind = &of_kind_[{run.kind, tests_watch ? run.object : ""}],
             .of_kind_at_target = &of_kind_at_target_[{run.kind, run.call_site, run.object}],
             .of_kind_in_step = &of_kind_in_step_[{run.kind, step}],
             .in_step = &in_step_[step],
@@ -245,7 +246,8 @@ class Counters {
   using Step = std::pair<size_t, std::optional<int32_t>>;  // With the index of its plan.
 
   std::map<size_t, int> in_workload_;
-  std::map<RunKind, int> of_kind_;
+  // A controller watches each kind of child by itself, so their deletions take separate turns.
+  std::map<std::pair<RunKind, std::string>, int> of_kind_;
   std::map<std::tuple<RunKind, std::string, std::string>, int> of_kind_at_target_;
   std::map<std::pair<RunKind, Step>, int> of_kind_in_step_;
   std::map<Step, int> in_step_;

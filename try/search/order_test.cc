@@ -47,6 +47,18 @@ TEST(ExecutionOrderTest, EachCellOfThePodTableRunsBeforeAnyKindRunsAgain) {
                                             "failed-pod 0 down", "stale-state 0 b"));
 }
 
+TEST(ExecutionOrderTest, EachKindOfChildIsDeletedBeforeAnyKindRunsAgain) {
+  const auto deletion = [](const char* object, const char* call_site) {
+    RatedRun run = At("deleted-child", 0, call_site);
+    run.object = object;
+    return run;
+  };
+  const RatedPlan plan = {At("crash", 0, "a"), At("crash", 0, "b"), deletion("/Secret", "c"),
+                          deletion("/Secret", "d"), deletion("/Service", "e")};
+  EXPECT_THAT(First(4, {plan}),
+              ElementsAre("crash 0 a", "deleted-child 0 c", "deleted-child 0 e", "crash 0 b"));
+}
+
 TEST(ExecutionOrderTest, ARejectionReachesASecondStepBeforeOtherKindsRunAgain) {
   const RatedPlan plan = {At("stale-state", 0, "a"), At("stale-state", 0, "b"),
                           At("rejected-write", 0, "c"), At("rejected-write", 1, "d")};
