@@ -419,6 +419,8 @@ CASES = (
     Case("ignores-edit-with-trace", campaign("ignores-edit-with-trace", CHANGE, only("crash")),
          "Step 1 takes effect only after a restart",
          output=r"(?s)^(?!.*BUG 2).*data\.image before the restart"),
+    Case("edit-drops-default", campaign("edit-drops-default", CHANGE, only("crash")),
+         output=r"WARNING 1  ConfigMap shop/settings data\.mode depends on the path"),
     *bug("slow-edit", "Extra ConfigMap shop/leak", "crashes", CHANGE, only("crash")),
     *warning("unwatched-child", "ConfigMap shop/settings is repaired only after a restart",
              only("deleted-child")),

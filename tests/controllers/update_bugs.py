@@ -66,6 +66,19 @@ def ignores_edit_with_trace(app):
 
 
 @case()
+def edit_drops_default(app):
+    """Follows an edit, but leaves out a default. Only a process's first reconcile states it."""
+    image = app["spec"]["image"]
+    settings = ensure("ConfigMap", "settings", owned_by(app), data={"image": image, "mode": "on"})
+    if settings["data"]["image"] != image:
+        patch(settings, data={"image": image, "mode": None})
+    elif "started" not in memory and "mode" not in settings["data"]:
+        patch(settings, data={"mode": "on"})
+    memory["started"] = True
+    set_status(app, phase="Ready")
+
+
+@case()
 def slow_edit(app):
     """Follows an edit after 25 minutes, or at its start. Unless FIXED, the latter leaks."""
     image, settings = app["spec"]["image"], get("ConfigMap", "settings")
