@@ -26,6 +26,12 @@ bool IsAboutEntry(const Difference& one) {
   return one.object == ExternalState() && is_about_existence && !one.field.empty();
 }
 
+bool NamesEntry(const Difference& one) {
+  const bool is_about_step =
+      one.kind == CheckKind::kPathDependent || one.kind == CheckKind::kNeedsRestart;
+  return IsAboutEntry(one) || (is_about_step && one.object == ExternalState());
+}
+
 bool HasError(const Differences& differences) {
   return absl::c_any_of(differences,
                         [](const Difference& one) { return one.severity == Severity::kError; });
@@ -69,7 +75,7 @@ std::string Describe(const Difference& secret) {
   const bool is_repeated_entry = IsAboutEntry(one) && one.kind == CheckKind::kRepeated;
   return std::string(absl::StripLeadingAsciiWhitespace(absl::StrReplaceAll(
       is_repeated_entry ? "is created more than once$counts" : CheckOf(one.kind).title,
-      {{"$field", one.field},
+      {{"$field", NamesEntry(one) ? "" : one.field},
        {"$expected", expected},
        {"$aftermath", one.aftermath},
        {"$detail", found.empty() ? "" : ": " + found},

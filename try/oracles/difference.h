@@ -55,6 +55,9 @@ bool IsInStatus(const Difference& difference);
 // Returns whether `field` is an entry of the external state; see try/state/entries.h.
 bool IsAboutEntry(const Difference& difference);
 
+// Returns whether a title has the external entry at `field` as its subject.
+bool NamesEntry(const Difference& one);
+
 bool HasError(const Differences& differences);
 
 void Append(const Differences& more, Differences& differences);

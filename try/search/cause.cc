@@ -48,7 +48,7 @@ std::string WrongValueText(const Difference& one) {
 }  // namespace
 
 std::string SubjectTitleOf(const Difference& one) {
-  return IsAboutEntry(one) ? TitleOfEntry(one.field, one.entry_name) : TitleOf(one.object);
+  return NamesEntry(one) ? TitleOfEntry(one.field, one.entry_name) : TitleOf(one.object);
 }
 
 std::string LineOf(const Difference& difference) {
@@ -95,7 +95,8 @@ std::string ActualOf(const Difference& difference) {
   } else if (one.kind == CheckKind::kCopy) {
     text = "it differs from " + one.expected;
   } else if (one.kind == CheckKind::kNeedsRestart) {
-    text = absl::StrCat(TitleOf(one.object), one.field.empty() ? "" : " ", one.field, " ", text);
+    const bool lacks_field = !one.field.empty() && !NamesEntry(one);
+    text = absl::StrCat(SubjectTitleOf(one), lacks_field ? " " + one.field : "", " ", text);
   } else if (one.kind == CheckKind::kShared) {
     text = "they differ in the reference run";
   } else if (OracleOf(one) == OracleKind::kEffects && !text.empty()) {

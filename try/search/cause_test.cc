@@ -84,6 +84,9 @@ TEST(CauseTest, AnEntryWithARandomKeyIsNamedByItsCollectionAndItsOwnName) {
   one.kind = CheckKind::kField;
   one.field += ".interval";
   EXPECT_EQ(TitleOf(one), R"(external entry "shop" of app/monitors.json: interval is not set)");
+  one.kind = CheckKind::kPathDependent;
+  EXPECT_EQ(TitleOf(one),
+            R"(field interval of external entry "shop" of app/monitors.json depends on the path)");
 }
 
 TEST(CauseTest, AWarningHidesNoBug) {

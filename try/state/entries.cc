@@ -131,11 +131,13 @@ std::string TitleOfEntry(const std::string& path, const std::string& own_name) {
   const auto unescaped = [](const std::string& text) {
     return absl::StrReplaceAll(text, {{"\\.", "."}});
   };
-  if (AnonymousEntryOf(path) != path) return "external entry " + unescaped(path);
-  std::string collection = path;
+  std::string collection = AnonymousEntryOf(path);
+  if (collection.empty()) return "external entry " + unescaped(path);
+  const std::string field(absl::StripPrefix(path.substr(collection.size()), "."));
   while (!collection.empty() && AnonymousEntryOf(collection) == collection)
     collection = ParentEntryOf(collection);
-  return absl::StrCat("external entry", own_name.empty() ? "" : " \"" + own_name + "\"",
+  return absl::StrCat(field.empty() ? "" : "field " + unescaped(field) + " of ", "external entry",
+                      own_name.empty() ? "" : " \"" + own_name + "\"",
                       collection.empty() ? "" : " of ", unescaped(collection));
 }
 

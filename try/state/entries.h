@@ -39,7 +39,8 @@ std::string AnonymousEntryOf(const std::string& path);
 std::string OwnNameOf(const std::string& entry, const Snapshot& state);
 
 // Returns a title such as "external entry app/cloud.json.vms.a". For an anonymous entry it is
-// `external entry "a" of app/cloud.json.vms`, with the OwnNameOf it if that is not empty.
+// `external entry "a" of app/cloud.json.vms`, with the OwnNameOf it if that is not empty. A
+// part of such an entry is `field size of external entry "a" of app/cloud.json.vms`.
 std::string TitleOfEntry(const std::string& path, const std::string& own_name);
 
 }  // namespace try_
