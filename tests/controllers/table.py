@@ -421,6 +421,8 @@ CASES = (
          output=r"(?s)^(?!.*BUG 2).*data\.image before the restart"),
     Case("edit-drops-default", campaign("edit-drops-default", CHANGE, only("crash")),
          output=r"WARNING 1  ConfigMap shop/settings data\.mode depends on the path"),
+    Case("notes-earlier-phase", campaign("notes-earlier-phase", CHANGE, only("early-step")),
+         output="WARNING.*earlier is New instead of Ready"),
     *bug("slow-edit", "Extra ConfigMap shop/leak", "crashes", CHANGE, only("crash")),
     *warning("unwatched-child", "ConfigMap shop/settings is repaired only after a restart",
              only("deleted-child")),

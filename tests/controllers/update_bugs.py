@@ -79,6 +79,16 @@ def edit_drops_default(app):
 
 
 @case()
+def notes_earlier_phase(app):
+    """Is correct. An update records the phase that it has found."""
+    data = {"image": app["spec"]["image"]}
+    settings = ensure("ConfigMap", "settings", owned_by(app), data=data)
+    if settings["data"] != data:
+        patch(settings, {"annotations": {"earlier": app["status"].get("phase", "New")}}, data=data)
+    set_status(app, phase="Ready")
+
+
+@case()
 def slow_edit(app):
     """Follows an edit after 25 minutes, or at its start. Unless FIXED, the latter leaks."""
     image, settings = app["spec"]["image"], get("ConfigMap", "settings")

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct StepFindings {
   Differences differences;
   // The run with a restart after each step that needs one. Unset if none does.
   std::optional<History> restarted;
+  std::set<Place> traces;  // The fields that an edit sets, and that a direct creation lacks.
   std::vector<int64_t> uncompared_steps;  // Edits for which no direct creation works.
   std::vector<std::string> notes;         // What else could not be judged.
 };
