@@ -420,7 +420,7 @@ CASES = (
          "Step 1 takes effect only after a restart",
          output=r"(?s)^(?!.*BUG 2).*data\.image before the restart"),
     Case("edit-drops-default", campaign("edit-drops-default", CHANGE, only("crash")),
-         output=r"WARNING 1  ConfigMap shop/settings data\.mode depends on the path"),
+         output=r"WARNING 1  ConfigMap shop/settings data\.mode differs from a direct creation"),
     Case("notes-earlier-phase", campaign("notes-earlier-phase", CHANGE, only("early-step")),
          output="WARNING.*earlier is New instead of Ready"),
     *bug("slow-edit", "Extra ConfigMap shop/leak", "crashes", CHANGE, only("crash")),

@@ -86,7 +86,8 @@ TEST(CauseTest, AnEntryWithARandomKeyIsNamedByItsCollectionAndItsOwnName) {
   EXPECT_EQ(TitleOf(one), R"(external entry "shop" of app/monitors.json: interval is not set)");
   one.kind = CheckKind::kPathDependent;
   EXPECT_EQ(TitleOf(one),
-            R"(field interval of external entry "shop" of app/monitors.json depends on the path)");
+            R"(field interval of external entry "shop" of app/monitors.json )"
+            "differs from a direct creation");
 }
 
 TEST(CauseTest, AWarningHidesNoBug) {
