@@ -188,9 +188,11 @@ def latched(app):
 
 @case("Pod")
 def named_with_prefix(app):
-    """Is correct. Its replacement Pod has the App's name, and a generateName without any effect."""
+    """Its Pod has the App's name, and a generateName without any effect. Unless FIXED, the Pod's
+    replacement lacks a label."""
     label = {"statefulset.kubernetes.io/pod-name": name_of(app)}
-    metadata = {"labels": {} if app["status"] else label, "generateName": name_of(app) + "-"}
+    labels = {} if app["status"] and not FIXED else label
+    metadata = {"labels": labels, "generateName": name_of(app) + "-"}
     ensure("ConfigMap", "settings", owned_by(app))
     pod = keep_pod(name_of(app), {**owned_by(app), **metadata}, spec=pod_spec())
     if is_ready(pod):

@@ -199,8 +199,7 @@ def test_a_failover_does_not_excuse_its_own_damage(project):
     assert re.search(
         "Secret default/db data.password is replaced needlessly",
         project.stopgap(1, "try", project.leader("rotates")))
-    # No Service selects the label, so no requirement is about it.
-    assert "not judged" in project.stopgap(0, "try", project.leader("unlabelled"))
+    assert "metadata.labels.role" in project.stopgap(1, "try", project.leader("unlabelled"))
 
 
 def test_check_lists_the_images_and_needs_verify_to_pass(project):

@@ -246,6 +246,18 @@ bool IsLostSetting(const Difference& one, const Differences& all, const Failure&
   });
 }
 
+// A label that only some Pods have, such as that of the primary, may move to another Pod.
+bool IsLostLabel(const Difference& one, const Checkpoint& at) {
+  if (one.kind != kField || !one.found.empty() || !IsWithin(one.field, "metadata.labels"))
+    return false;
+  const Object* pod = at.found.state->Find(one.object);
+  if (pod == nullptr || pod->kind != "Pod" || !IsReadyPod(*pod)) return false;
+  return absl::c_none_of(at.expected.state->objects, [&](const auto& usual) {
+    const Object& peer = *usual.second;
+    return LineageOf(peer) == LineageOf(*pod) && ValueAt(peer, one.field).empty();
+  });
+}
+
 bool HasOtherCopy(const Subject& claim, const Checkpoint& at, const Failure& run) {
   const Object* lost = run.before_fault().Find(claim);
   return lost != nullptr && absl::c_any_of(run.before_fault().objects, [&](const auto& entry) {

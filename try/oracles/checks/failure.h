@@ -79,6 +79,10 @@ Differences LostEvidenceAt(const Checkpoint& at, const Failure& run);
 // Secret, or a field of a spec or of data. It is not gone if `all` show it in another object.
 bool IsLostSetting(const Difference& one, const Differences& all, const Failure& run);
 
+// Returns whether `one` is a label that a ready Pod lacks, although all Pods of its lineage have
+// it in the reference run, whatever its value.
+bool IsLostLabel(const Difference& one, const Checkpoint& at);
+
 // Returns whether a claim from before the fault remains whose name differs only in a number.
 bool HasOtherCopy(const Subject& claim, const Checkpoint& at, const Failure& run);
 

@@ -174,7 +174,7 @@ Differences SettingsStay(const Checkpoint& at, const Failure& run) {
   const Differences all = CompareStates(*at.expected.state, *at.found.state);
   Differences lost;
   for (const Difference& one : all) {
-    if (IsLostSetting(one, all, run)) lost.push_back(one);
+    if (IsLostSetting(one, all, run) || IsLostLabel(one, at)) lost.push_back(one);
   }
   return lost;
 }

@@ -286,6 +286,18 @@ TEST_F(RequirementsTest, AConfigMapMayBeRenumberedButMustNotGetLost) {
   });
 }
 
+TEST_F(RequirementsTest, ALabelMayMoveButOneOfAllPodsMustNotGetLost) {
+  Expect("bug: Pod db-0 metadata.labels.zone", eviction_, [](Cluster& c) {
+    c.Put("Pod/db-0", "'metadata':{'labels':{'app':'db','zone':'a','primary':'yes'}}", kBuiltIn);
+    c.Put("Pod/db-1", "'metadata':{'labels':{'app':'db','zone':'b'}}", kBuiltIn);
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("Pod/db-1", "'metadata':{'labels':{'primary':'yes'}}");
+    c.Put("Pod/db-0", "'metadata':{'labels':{'app':'db'}}");
+    if (!c.has_bug()) c.Put("Pod/db-0", "'metadata':{'labels':{'zone':'b'}}");
+  });
+}
+
 TEST_F(RequirementsTest, AClaimStaysUnlessAnotherMemberKeepsItsOwn) {
   for (const bool loses_both : {false, true}) {
     Expect(
