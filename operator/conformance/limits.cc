@@ -30,6 +30,9 @@ std::string LimitOfRun(const sim::World& before, const sim::WorldStep& step) {
   if (pod != nullptr && pod->object->As<lifecycle::api::Pod>().metadata().deletion_timestamp_ms()) {
     return "the kubelet stops a deleted Pod before it can finish";
   }
+  // A real container keeps the volumes with which it has started.
+  if (sim::WhyPodWaits(before, run.pod).has_value())
+    return "the runner gets its volumes only when it runs, and one of them is gone";
   const bool is_protected = run.instructions.reads &&
                             sim::ReportOf(run, sim::ExitCause::kFinished).frame.error().code() ==
                                 lifecycle::api::error_code::kProtectedTable;

@@ -194,6 +194,13 @@ def test_a_step_that_cannot_be_done_is_reported(live):
                 r"NOT DONE at step \d+: .*\n  there are no real nodes", "live: incomplete")
 
 
+def test_a_run_after_the_deletion_of_its_volume_is_not_done(live, directory):
+    live.run("witness", "schema-plan-deleted-forever", "step start", "act delete-plan",
+             "step collect", "step run", "--schedule-dir", directory)
+    assert_ends(live.replay(next(directory.glob("*.schedule"))), 3,
+                r"NOT DONE at step \d+: .*\n  the runner gets its volumes only", "live: incomplete")
+
+
 def assert_all_agree(live, schedules):
     assert schedules
     kept, failures = TREE / "schedules/conformance", []

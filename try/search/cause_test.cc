@@ -85,9 +85,8 @@ TEST(CauseTest, AnEntryWithARandomKeyIsNamedByItsCollectionAndItsOwnName) {
   one.field += ".interval";
   EXPECT_EQ(TitleOf(one), R"(external entry "shop" of app/monitors.json: interval is not set)");
   one.kind = CheckKind::kPathDependent;
-  EXPECT_EQ(TitleOf(one),
-            R"(field interval of external entry "shop" of app/monitors.json )"
-            "differs from a direct creation");
+  EXPECT_EQ(TitleOf(one), R"(field interval of external entry "shop" of app/monitors.json )"
+                          "differs from a direct creation");
 }
 
 TEST(CauseTest, AWarningHidesNoBug) {
