@@ -588,9 +588,13 @@ TEST(ReplayTest, ReportsAFixedViolation) {
       ReplayText("fixed.schedule", good.With(good.Of("design: "), "design: 'current'"));
   EXPECT_EQ(code, base::kExitOk) << message;
   EXPECT_TRUE(absl::StartsWith(message, "holds now: unmarked-apply-has-no-job")) << message;
-  const auto [shorter, ends] =
+}
+
+TEST(ReplayTest, AScheduleThatEndsEarlyStillShowsItsBug) {
+  const Lines good(*base::ReadFile(SavedSchedule()));
+  const auto [message, code] =
       ReplayText("short.schedule", good.UpTo(good.Of("step {") + 1, "step_count: 1\n"));
-  EXPECT_EQ(ends, base::kExitOk) << shorter;
+  EXPECT_EQ(code, base::kExitFailed) << message;
 }
 
 TEST(ReplayTest, ReportsADifferentViolation) {

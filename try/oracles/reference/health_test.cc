@@ -175,7 +175,7 @@ TEST(HealthTest, AnUnservedApiCountsIfItIsWatchedOrListedInALoop) {
   EXPECT_THAT(ProblemsOf(loop), is_reported);
   EXPECT_THAT(ProblemsOf(api + "} " + loop), is_reported);
   EXPECT_THAT(ProblemsOf(api + "plain_lists " + StreakOf(4, 100) + "}"), IsEmpty());
-  EXPECT_THAT(ProblemsOf("failed_watch: 'no Thing'"), ElementsAre(HasSubstr("--crds): no Thing")));
+  EXPECT_THAT(ProblemsOf("failed_watch: 'no Thing'"), ElementsAre(HasSubstr("`crds`): no Thing")));
 }
 
 TEST(HealthTest, AnUnservedApiPrecedesTheErrorsThatFollowFromIt) {
@@ -187,7 +187,7 @@ TEST(HealthTest, TheLastErrorOfAFailedControllerIsNotAProbe) {
   RunRecord run = Observed("last_error {text: 'no Thing' topic: UNSERVED_API}");
   EXPECT_THAT(ProblemsOf(run), IsEmpty());
   run.end = RunRecord::End::kExited;
-  EXPECT_THAT(ProblemsOf(run), ElementsAre(HasSubstr("--crds): no Thing")));
+  EXPECT_THAT(ProblemsOf(run), ElementsAre(HasSubstr("`crds`): no Thing")));
   run.observations.mutable_last_error()->set_topic(protocol::ErrorLine::OTHER);
   EXPECT_THAT(ProblemsOf(run), IsEmpty());
 }
