@@ -68,8 +68,11 @@ def test_it_stops_in_the_restarted_manager_that_would_go_wrong(debug, schedule, 
 
 def test_it_reaches_the_set_up_of_a_schedule_without_steps(debug, schedule, directory):
     header = (directory / schedule).read_text().partition("\nstep ")[0]
+    # With the bug, the replay would go on to its first sign.
+    header = re.sub(r'(?m)^design: .*', 'design: "current"', header)
     (directory / "empty").write_text(header + "\nstep_count: 0\n")
-    assert "stopping at step -1: pass schema/a" in debug("empty").stdout
+    printed = debug("empty").stdout
+    assert "stopping at step -1: pass schema/a" in printed, printed
 
 
 def test_it_stops_in_a_hang(debug, gate):

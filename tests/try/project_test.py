@@ -671,9 +671,11 @@ class TestWorkloads:
         assert output.count("\n") <= 20, output
         assert (output.count("found: "), output.count("BUG ")) == (1, 1), output
         assert r"logged      ERROR \x1b[2Kleaked" in output
+        # The fake sandbox takes each step as an edit, and cannot create its result directly.
         assert re.search(
-            r"b: 1 bug; \d+ runs; wrote Job \(1\), Task \(1\); evidence: "
-            r"Ready=True\nskipped: [1-9]\d* kinds .*\nreport: .*\nverdict: .*\n$", output)
+            r"b: 1 bug; \d+ runs; wrote Job \(1\), Task \(1\); evidence: Ready=True\n"
+            r"not compared with a direct creation: .*\n"
+            r"skipped: [1-9]\d* kinds .*\nreport: .*\nverdict: .*\n$", output), output
         reason = "no read permits a stale response"
         assert reason in project.read("schedules/1/report.html")
         assert reason not in output + project.stopgap(0, "check")
