@@ -41,6 +41,15 @@ status:
 	}
 }
 
+func TestAPodReportsAGenerationThatChangesNoContainer(t *testing.T) {
+	s := newStore(t, podOfTwo("image: old"))
+	s.settle()
+	s.apply(podOfTwo("image: new"))
+	s.apply(podOfTwo("image: old"))
+	s.settle()
+	s.expect("Pod/", "status: {observedGeneration: 3, containerStatuses: [{restartCount: 0}, {restartCount: 0}]}")
+}
+
 func TestAPodCrashesWithABrokenImageAndRecoversWithTheOldOne(t *testing.T) {
 	s := newStore(t, podWith("restartPolicy: Always"))
 	s.options.PodFails = imageIs("broken:1")
