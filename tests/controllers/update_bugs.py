@@ -88,6 +88,24 @@ def notes_earlier_phase(app):
     set_status(app, phase="Ready")
 
 
+@case("Pod")
+def replaces_after_rollback(app):
+    """Updates its Pod in place, and records the earlier image: unless FIXED, in a second write.
+    A process that has seen a rollback replaces the Pod instead."""
+    image = app["spec"]["image"]
+    pod = keep_pod("db", owned_by(app), spec=pod_spec(image))
+    container, = pod["spec"]["containers"]
+    if pod["metadata"].get("annotations", {}).get("earlier") == image:
+        memory["replaces"] = True
+    if container["image"] != image and "replaces" in memory:
+        delete(pod)
+    elif container["image"] != image:
+        trace = {"annotations": {"earlier": container["image"]}}
+        patch(pod, trace if FIXED else None, spec={"containers": [{**container, "image": image}]})
+        patch(pod, trace)
+    set_status(app, phase="Ready")
+
+
 @case()
 def slow_edit(app):
     """Follows an edit after 25 minutes, or at its start. Unless FIXED, the latter leaks."""

@@ -14,9 +14,10 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
      "Only the passing of time causes the difference. A run without faults that stays in the "
      "step as long agrees with the failing run."},
     {Qualifier::kOtherPath, "other-path",
-     "The controller never saw an intermediate state. After `early-step`, a run that keeps the "
-     "controller down during those steps agrees with the failing run. After an upgrade, the old "
-     "version agrees, or an upgrade while it is idle does."},
+     "The controller or the object never saw an intermediate state. After `early-step`, a run that "
+     "keeps the controller down during those steps agrees with the failing run. After an upgrade, "
+     "the old version agrees, or an upgrade while it is idle does. For an object that is created "
+     "in a later step than in the reference run, a direct creation agrees."},
     {Qualifier::kAfterRestart, "after-restart",
      "The reference run leaves a step unfinished until a restart, and a run with that restart "
      "agrees with the failing run."},

@@ -80,6 +80,8 @@ class Oracle {
                       const Trace& trace);
   void Qualify(const Permitted& permitted, const Stage& stage, const History& history,
                const Trace& trace, Differences& differences);
+  void MarkMissedEdits(const Stage& expected, const Stage& stage, const Trace& trace,
+                       Differences& differences);
   bool RecursWithOtherInputs(const Place& place, const std::string& value, const Segment& last);
   void NoteRepeatedCommands(const Stage& expected, const Stage& stage);
   Differences Constants(const Stage& expected, const Stage& stage, const Segment& last);
