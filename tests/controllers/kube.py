@@ -10,6 +10,7 @@ import wire
 GROUPS = {
     "App": "example.dev/v1", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
     "Lease": "coordination.k8s.io/v1", "PodDisruptionBudget": "policy/v1", "CronJob": "batch/v1",
+    "ControllerRevision": "apps/v1",
 }
 NAMESPACE = "shop"
 with open(os.environ["KUBECONFIG"]) as config:

@@ -426,6 +426,8 @@ CASES = (
          output="WARNING.*earlier is New instead of Ready"),
     *bug("replaces-after-rollback", "annotations.earlier is not set", 'crashes after "patch Pod',
          CHANGE, only("crash", "stale-state")),
+    *bug("numbers-revisions", "Extra ControllerRevision", 'crashes after "create ControllerRev',
+         CHANGE, only("crash", "stale-state")),
     *bug("slow-edit", "Extra ConfigMap shop/leak", "crashes", CHANGE, only("crash")),
     *warning("unwatched-child", "ConfigMap shop/settings is repaired only after a restart",
              only("deleted-child")),

@@ -1,7 +1,7 @@
 """Controllers with bugs that an ordinary edit shows, and a correct one that edits its Pod."""
 
 from common import FIXED, case, is_ready, keep_pod, memory, owned_by, pod_spec, workload_spec
-from kube import delete, ensure, get, patch, set_status
+from kube import create, delete, ensure, get, list_objects, patch, set_status
 from timer_bugs import remaining
 
 
@@ -104,6 +104,17 @@ def replaces_after_rollback(app):
         patch(pod, trace if FIXED else None, spec={"containers": [{**container, "image": image}]})
         patch(pod, trace)
     set_status(app, phase="Ready")
+
+
+@case()
+def numbers_revisions(app):
+    """Records each new image in a revision. Unless FIXED, only its status knows the latest one."""
+    image = app["spec"]["image"]
+    images = [revision["data"]["image"] for revision in list_objects("ControllerRevision")]
+    if (images[-1:] if FIXED else [app["status"].get("image")]) != [image]:
+        create("ControllerRevision", f"main-{len(images) + 1}", owned_by(app),
+               revision=len(images) + 1, data={"image": image})
+    set_status(app, phase="Ready", image=image)
 
 
 @case()
