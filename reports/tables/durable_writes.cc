@@ -21,6 +21,9 @@ using model::WriteTable;
 constexpr const char* kWriteColumns[] = {"Durable write", "What may happen next",
                                          "If the process stops in between"};
 constexpr char kUserColumn[] = "Helpful user actions";
+constexpr char kPurpose[] =
+    "The operator's process can stop at any moment of an Apply. Each row is one write that "
+    "survives such a stop,\nand says how the next process recovers from there.";
 
 std::string TitleOfTable(const WriteTable& table) {
   return table.design() == kCurrentDesign
@@ -296,7 +299,7 @@ openRow();
 
 std::string ApplyTableMarkdown(const WriteTable& table) {
   const WriteTable::Section section = WithSharedClausesBelow(table.sections(0));
-  return absl::StrCat("# ", TitleOfTable(table), "\n\n",
+  return absl::StrCat("# ", TitleOfTable(table), "\n\n", kPurpose, "\n\n",
                       table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
                       MarkdownApplyRows(section), "\n", MarkdownConditions(section), "\n",
                       MarkdownRowNotes(section), "\n`", ExampleCommand(table, "ROW"),
