@@ -64,7 +64,8 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
     regression.set_text(std::string(file.status().message()));
     return regression;
   }
-  model::ReplayRequest request;
+  // The search, which follows, tries each step at every point.
+  model::ReplayRequest request = {.step = std::nullopt, .shifts_steps = false};
   const bool fits_the_caches =
       file->schedule.design == reports::kCurrentDesign && file->schedule.options.empty();
   if (fits_the_caches) request.caches = caches;
@@ -130,6 +131,12 @@ size_t StepsWithFaults(const engine::Path& path) {
 
 std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result) {
   std::string text = OutcomeText(file, result);
+  if (result.shift) {
+    const auto [step, passes] = *result.shift;
+    return absl::StrCat(text, "; the saved steps do no harm, so the replay has moved step ", step,
+                        passes > 0 ? " later" : " earlier", " by ", std::abs(passes),
+                        std::abs(passes) == 1 ? " pass" : " passes");
+  }
   if (!result.substitution) return text;
   const auto [step, offered, was_gone] = *result.substitution;
   const bool holds = result.outcome == model::ReplayResult::Outcome::kHolds;

@@ -60,8 +60,15 @@ struct ReplayResult {
     size_t offered = 0;     // The number of substitutes.
     bool was_gone = false;  // Otherwise it fits, but does no harm.
   };
+  // The saved steps do no harm, but they show the saved violation with another number of passes
+  // before one of them. The result is that of this other run.
+  struct Shift {
+    size_t step = 0;  // In the schedule.
+    int passes = 0;   // Negative if passes were left out.
+  };
   Outcome outcome = Outcome::kHolds;
   std::optional<Substitution> substitution;
+  std::optional<Shift> shift;
   std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario.
   engine::Timeline timeline;
   std::optional<engine::Divergence> divergence;  // The first entry that did not match.
@@ -91,6 +98,8 @@ struct ReplayRequest {
   // Add to each step the changed objects and the passes that would follow a restart after the step
   // or at each of its writes.
   bool detailed = false;
+  // Look for a ReplayResult::Shift before concluding that the saved violation is gone.
+  bool shifts_steps = true;
   // Shared with other replays of the same design and options. If null, the replay has its own.
   std::shared_ptr<Caches> caches = nullptr;
 };

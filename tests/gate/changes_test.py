@@ -157,9 +157,9 @@ def test_saving_a_diverged_regression_names_each_step_that_it_loses(gate):
     assert re.findall(r"left out step \d+: (\S+)", printed) == ["break", "drop-policy"]
 
 
-def failing_schedule(gate, exchange):
+def failing_schedule(gate, exchange, scenario="schema-always"):
     """Returns the header and the steps of a schedule that fails with two steps exchanged."""
-    gate.report(1, f"gate schema-always --faults-max 1 --exchange {exchange}")
+    gate.report(1, f"gate {scenario} --faults-max 1 --exchange {exchange}")
     text = (gate.directory / "schedules/latest/1.schedule").read_text()
     header, *steps = text.partition("\nstep_count")[0].split("\nstep ")
     return header, steps
@@ -180,6 +180,15 @@ def test_a_replay_fails_if_the_place_of_its_fault_has_moved_to_a_later_pass(gate
 def test_a_replay_fails_if_its_violation_comes_after_the_last_step(gate):
     header, steps = failing_schedule(gate, "confirm,record")
     assert "violated: recorded-job-was-read-back" in replay(gate, 1, header, steps[2:])
+
+
+def test_a_replay_fails_if_a_users_action_now_comes_too_early_for_the_bug(gate):
+    header, _ = failing_schedule(gate, "confirm,record", "schema-suspended-for-good")
+    reconcile, suspend = '{ label: "pass schema/a of manager" }', '{ label: "suspend schema/a" }'
+    steps = [reconcile, reconcile, suspend, reconcile]
+    assert "the replay has moved step 2 later by 1 pass" in replay(gate, 1, header, steps)
+    fixed = header.replace('design: "exchange confirm,record"', 'design: "current"')
+    assert "holds now" in replay(gate, 0, fixed, steps)
 
 
 def build_the_guides_versions(directory):
