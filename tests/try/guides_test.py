@@ -1,8 +1,11 @@
 """Follows the tutorial and the how-to guides of `try`."""
 
 import json
+import os
 import re
 import shutil
+import subprocess
+import textwrap
 
 import pytest
 import yaml
@@ -11,6 +14,9 @@ from support import TREE, guides
 from support.programs import Program
 
 pytestmark = pytest.mark.usefixtures("shared_sandbox")
+
+TUTORIAL = "docs/try/tutorial.md"
+KUBEBUILDER = "sigs.k8s.io/kubebuilder/v4@v4.16.0"
 
 
 @pytest.fixture
@@ -29,8 +35,30 @@ def project(directory):
 
 
 def test_the_tutorial_finds_and_fixes_a_bug(stopgap):
-    # Its other commands need kubebuilder's project.
-    guides.follow("docs/try/tutorial.md", stopgap, [1, 0], only="--example")
+    guides.follow(TUTORIAL, stopgap, [1, 0], only="--example")
+
+
+@pytest.mark.nightly(stage="clients")
+@pytest.mark.installs("clients")
+@pytest.mark.usefixtures("network")
+def test_the_tutorial_tests_a_new_kubebuilder_project(stopgap, directory, monkeypatch):
+    monkeypatch.setenv("PATH", f"{TREE}/.stopgap/go/go/bin:{os.environ['PATH']}")
+    monkeypatch.setenv("GOPATH", str(TREE / ".stopgap/go-path"))
+    monkeypatch.setenv("GOCACHE", str(TREE / ".stopgap/go-cache"))
+    monkeypatch.setenv("GOFLAGS", "-modcacherw")
+    text = (TREE / TUTORIAL).read_text("utf-8")
+    for arguments in re.findall(r"(?m)^    kubebuilder (.*)", text.replace("\\\n", "")):
+        subprocess.run(["go", "run", KUBEBUILDER, *arguments.split()], cwd=directory, check=True)
+    guides.follow(TUTORIAL, stopgap, [0], only="make manifests")
+    guides.follow(TUTORIAL, stopgap, [0], only="stopgap init")
+
+    shown = textwrap.dedent(re.search(r"(?m)^    build: .*\n(    .*\n)+", text)[0])
+    settings = directory / "stopgap.yaml"
+    assert guides.shows(settings.read_text(), shown), settings.read_text()
+    change = re.search(r"(?m)^    ( +- patch: .*\n)", text)[1]
+    settings.write_text(re.sub(r"(?m)(^      #.*\n)+", change, settings.read_text(), count=1))
+    guides.follow(TUTORIAL, stopgap, [0], only="stopgap check")
+    guides.follow(TUTORIAL, stopgap, [0], only="--max-runs")
 
 
 def test_a_finding_reads_as_in_the_guide(stopgap):
