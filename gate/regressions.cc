@@ -64,7 +64,7 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
     regression.set_text(std::string(file.status().message()));
     return regression;
   }
-  // The search, which follows, tries each step at every point.
+  // Shifts would take minutes in all, and the search tries the scenarios' faults at every point.
   model::ReplayRequest request = {.step = std::nullopt, .shifts_steps = false};
   const bool fits_the_caches =
       file->schedule.design == reports::kCurrentDesign && file->schedule.options.empty();
