@@ -12,6 +12,7 @@
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/decide.h"
 #include "lifecycle/schema/discard.h"
+#include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/plan_object.h"
 
 namespace lifecycle::schema {
@@ -78,7 +79,7 @@ StepResult GateExclusions(Pass& pass) {
 
 StepResult GatePolicy(Pass& pass) {
   const api::SourceRecord& source = pass.status().source();
-  if (!source.verified()) return std::nullopt;
+  if (!source.verified() || !HasSourceOfSpec(pass.schema())) return std::nullopt;
   ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
   const PolicyIdentity verified = {source.verification_policy_uid(),
                                    source.verification_policy_digest()};

@@ -101,6 +101,10 @@ api::OciAccess SourceAccess(const api::PtahSchema& schema) {
   return access;
 }
 
+bool HasSourceOfSpec(const api::PtahSchema& schema) {
+  return schema.status().source().requested_reference() == schema.spec().desired().oci_ref();
+}
+
 api::TargetBinding TargetOf(const api::PtahSchema& schema) {
   api::TargetBinding target;
   target.set_engine(schema.spec().target().engine());

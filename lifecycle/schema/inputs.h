@@ -31,6 +31,9 @@ bool InputsHold(const api::PtahSchema& schema, const api::ActiveOperation& claim
 
 // Returns the resolved artifact from status, with the registry settings from the spec.
 api::OciAccess SourceAccess(const api::PtahSchema& schema);
+// Returns whether status.source was resolved for the spec's reference. A generation counts as
+// observed from its first claim on, so it does not show that.
+bool HasSourceOfSpec(const api::PtahSchema& schema);
 // Returns the database engine and URL reference from the spec.
 api::TargetBinding TargetOf(const api::PtahSchema& schema);
 // Returns the digest that identifies the schema's realm

@@ -20,6 +20,7 @@
 #include "lifecycle/schema/deletion.h"
 #include "lifecycle/schema/discard.h"
 #include "lifecycle/schema/gates.h"
+#include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/pass.h"
 #include "lifecycle/schema/plan_object.h"
 #include "lifecycle/schema/proof.h"
@@ -42,6 +43,9 @@ PassResult VerifySource(Pass& pass) {
 PassResult ContinueByPhase(Pass& pass) {
   pass.client().Journal("claim-by-phase");
   const std::string& phase = pass.status().phase();
+  const bool waits =
+      phase == api::phase::kBlocked || phase == api::phase::kInSync || phase == api::phase::kFailed;
+  if (!waits && !HasSourceOfSpec(pass.schema())) return ClaimResolve(pass);
   if (phase == api::phase::kVerifying) return VerifySource(pass);
   if (phase == api::phase::kObserving || phase == api::phase::kVerifyingConvergence) {
     return ClaimObserve(pass);
@@ -51,8 +55,6 @@ PassResult ContinueByPhase(Pass& pass) {
     // A valid approval takes priority over a refresh that is due.
     return RefreshDue(pass) && !ApprovalIsRequired(pass) ? ClaimResolve(pass) : DecideOnPlan(pass);
   }
-  const bool waits =
-      phase == api::phase::kBlocked || phase == api::phase::kInSync || phase == api::phase::kFailed;
   if (waits && pass.status().next_reconciliation_time_ms() > pass.NowMs()) {
     return WaitForRefresh(pass);
   }

@@ -129,7 +129,9 @@ constexpr Named kPassesRules[] = {
     {.name = "notice-a-moved-policy",
      .migration = false,
      .definition = "If the verification policy changed after a schema's artifact was verified, "
-                   "verify the artifact again."},
+                   "verify the artifact again.",
+     .notes = "If the spec names another artifact by now, that one is resolved and verified "
+              "instead."},
     {.name = "stay-idle-when-suspended",
      .definition = "Start no work while `spec.suspend` is set. Set the phase to `Suspended`."},
     {.name = "wait-in-a-refused-realm",
@@ -146,7 +148,8 @@ constexpr Named kPassesRules[] = {
      .definition = "If the resource has no outstanding obligation and is not blocked by an earlier "
                    "rule, select the next claim from its phase.",
      .notes = "A refresh repeats all readings. It is due when `status.nextReconciliationTime` is "
-              "set and has passed."},
+              "set and has passed. No claim continues from a source that was resolved for another "
+              "reference than the spec's: a Resolve comes first."},
     {.name = "work-on-a-claim",
      .definition = "Determine the claim's progress and take the next step: create its Job, watch "
                    "it, or read its result."},
