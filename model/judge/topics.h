@@ -12,6 +12,7 @@ namespace model {
 using Topic = std::vector<PropertyInfo>();
 
 Topic GuaranteedProperties;
+Topic PermissionInvariants;
 Topic AuthorizationInvariants;
 Topic DispatchInvariants;
 Topic StateInvariants;
@@ -44,6 +45,7 @@ Topic SampledProperties;
 
 // Among equally short violations, reports prefer that of the earlier topic.
 inline constexpr Topic* kTopics[] = {GuaranteedProperties,
+                                     PermissionInvariants,
                                      AuthorizationInvariants,
                                      DispatchInvariants,
                                      StateInvariants,

@@ -20,6 +20,9 @@
 
 namespace model {
 
+// Kubernetes' limit on the value of a label.
+inline constexpr size_t kLabelLengthMax = 63;
+
 struct CheckContext {
   const SentWrite& write;
   const PassTrace& trace;

@@ -46,20 +46,6 @@ bool IsForMutatingOperation(const sim::World& world, const SentWrite& sent) {
   return operation == nullptr || operation->mutating;  // Only an Apply spends an approval.
 }
 
-absl::string_view VerbName(api::Verb verb) {
-  switch (verb) {
-    case api::Verb::kCreate:
-      return "create";
-    case api::Verb::kUpdate:
-      return "update";
-    case api::Verb::kPatch:
-      return "patch";
-    case api::Verb::kDelete:
-      return "delete";
-  }
-  return "";
-}
-
 api::Response ErrorResponse(int code, const char* reason, std::string message) {
   api::Response response;
   response.status = api::ToStatus(api::ApiError{code, reason, std::move(message)});
@@ -118,6 +104,20 @@ sim::Handle StoredAt(const sim::World& world, const api::Key& key) {
 }
 
 }  // namespace
+
+absl::string_view VerbName(api::Verb verb) {
+  switch (verb) {
+    case api::Verb::kCreate:
+      return "create";
+    case api::Verb::kUpdate:
+      return "update";
+    case api::Verb::kPatch:
+      return "patch";
+    case api::Verb::kDelete:
+      return "delete";
+  }
+  return "";
+}
 
 absl::string_view WriteFaultName(WriteFault write_fault) {
   switch (write_fault) {

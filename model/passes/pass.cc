@@ -12,6 +12,7 @@
 #include "model/passes/check_context.h"
 #include "model/passes/operator_calls.h"
 #include "model/passes/paused.h"
+#include "model/passes/permissions.h"
 #include "model/passes/recorder.h"
 #include "sim/actors.h"
 #include "sim/kube/informers.h"
@@ -77,6 +78,12 @@ class PassEnv final : public api::Env {
         pause_(pause) {}
 
   api::Response Execute(const api::Call& call) override {
+    if (absl::Status denial = Authorize(call.body); !denial.ok()) {
+      recorder_.AddDenial(denial.message(), call.site);
+      api::Response response;
+      response.status = std::move(denial);
+      return response;
+    }
     const auto handle = [&](const auto& body) { return Handle(body, call.site); };
     // Events, counters and log lines do not change the world, so they are not saved.
     if (std::holds_alternative<api::JournalCall>(call.body) ||
@@ -321,6 +328,7 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   trace.id = id;
   trace.concessions = &concessions_;
   trace.timing = &timing_;
+  trace.runner = this;
   trace.resource = work.resource;
   trace.start = &world;
   trace.resumed = work.paused != nullptr;

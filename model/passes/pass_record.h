@@ -46,11 +46,14 @@ struct PassId {
   size_t work = 0;     // Index into Process::work.
 };
 
+class PassRunner;
+
 // Summarizes the calls and responses of a pass up to some point, including those before a pause.
 struct PassTrace {
   const Concessions* concessions = &ConcessionsOf();  // Of the design that runs the pass.
 
   const lifecycle::api::Timing* timing = nullptr;  // Of the manager. Not owned.
+  const PassRunner* runner = nullptr;              // The one that runs the pass. Not owned.
   PassId id;
   lifecycle::api::Key resource;
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
@@ -79,6 +82,10 @@ struct PassTrace {
   // a direct read, if any, and up to its last failed read.
   std::optional<size_t> cached_wrongly_at;
   size_t read_failed_at = 0;
+
+  // Its first request that RBAC denied, if any, and the number of timeline events up to that.
+  std::string denied;
+  size_t denied_at = 0;
 
   std::vector<std::string> decisions;  // UIDs of approvals and acknowledgments read directly.
   std::vector<std::string> warnings;   // Messages of the Warning Events emitted.

@@ -162,6 +162,19 @@ void PassRecorder::AddLogRead(bool failed) {
   trace_.read_log |= !failed;
 }
 
+void PassRecorder::AddDenial(absl::string_view message, api::Site site) {
+  Note([&] {
+    engine::Event event;
+    event.set_kind(engine::Event::READ);
+    event.set_text(absl::StrCat("is denied a request: ", message));
+    SetSource(site, event);
+    return event;
+  });
+  if (!trace_.denied.empty()) return;
+  trace_.denied = absl::StrCat(message, ", at ", site.file, ":", site.line);
+  trace_.denied_at = run_ == nullptr ? 0 : run_->position().events;
+}
+
 SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
   sent.site = site;
   const bool rejected = sent.rejection != WriteFault::kNone;
@@ -200,12 +213,14 @@ void PassRecorder::Resume(const PassTrace& paused) {
   const PassTrace fresh = std::exchange(trace_, paused);
   trace_.concessions = fresh.concessions;
   trace_.timing = fresh.timing;
+  trace_.runner = fresh.runner;
   trace_.start = fresh.start;
   trace_.resumed = true;
   trace_.writes = fresh.writes;
   trace_.warnings.clear();  // The controller emits them again while it is rerun.
   // The timeline events before the pause belong to another step.
   trace_.read_failed_at = 0;
+  trace_.denied_at = 0;
   if (trace_.cached_wrongly_at) trace_.cached_wrongly_at = 0;
 }
 

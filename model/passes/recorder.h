@@ -25,6 +25,8 @@ class PassRecorder {
                lifecycle::api::Site site);
   void AddFailedRead(lifecycle::api::Kind kind, lifecycle::api::Site site);
   void AddLogRead(bool failed);
+  // Records a request that RBAC denies with `message`.
+  void AddDenial(absl::string_view message, lifecycle::api::Site site);
   // Fills in `writes`, `trace` and `position`. The reference is valid until the next AddWrite.
   SentWrite& AddWrite(SentWrite sent, lifecycle::api::Site site);
   // Records a write that a resumed pass sent before it was paused.

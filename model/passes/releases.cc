@@ -12,6 +12,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/fence.h"
 #include "model/passes/operator_calls.h"
+#include "model/passes/permissions.h"
 
 namespace model {
 namespace {
@@ -78,10 +79,12 @@ ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releas
 api::AdmissionResponse ReleaseAdmission::Review(const api::AdmissionRequest& request,
                                                 const api::DirectReader& reader) const {
   const std::string manager = ManagerOf(request);
+  const AuthorizedReader authorized(reader);
   for (const Release& release : releases_) {
-    if (release.controller_image == manager) return CallWebhook(*release.webhook, request, reader);
+    if (release.controller_image == manager)
+      return CallWebhook(*release.webhook, request, authorized);
   }
-  return CallWebhook(*releases_.front().webhook, request, reader);
+  return CallWebhook(*releases_.front().webhook, request, authorized);
 }
 
 }  // namespace model

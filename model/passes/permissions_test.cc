@@ -1,0 +1,53 @@
+#include "model/passes/permissions.h"
+
+#include <gtest/gtest.h>
+
+#include "sim/apiserver/cluster_reader.h"
+#include "sim/state/world.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+api::Request WriteTo(api::Verb verb, const api::Key& key) {
+  api::Request request;
+  request.verb = verb;
+  request.key = key;
+  return request;
+}
+
+TEST(PermissionsTest, ADenialNamesTheVerbAndTheKind) {
+  EXPECT_TRUE(Authorize(api::ReadCall{{api::Kind::kServiceAccount, "shop", "a"}}).ok());
+  EXPECT_EQ(Authorize(api::ListCall{api::Kind::kServiceAccount, "shop"}).message(),
+            "rbac.yaml does not allow \"list\" on ServiceAccount (serviceaccounts) in the "
+            "namespace shop");
+}
+
+TEST(PermissionsTest, AWriteNeedsItsVerbSubresourceAndNamespace) {
+  api::Request job = WriteTo(api::Verb::kPatch, {api::Kind::kJob, "shop", "a"});
+  EXPECT_TRUE(Authorize(job).ok());
+  job.subresource = api::Subresource::kStatus;
+  EXPECT_FALSE(Authorize(job).ok());
+  EXPECT_FALSE(Authorize(WriteTo(api::Verb::kDelete, job.key)).ok());
+  EXPECT_TRUE(Authorize(WriteTo(api::Verb::kUpdate, {api::Kind::kLease, "ptah-system", "a"})).ok());
+  EXPECT_FALSE(Authorize(WriteTo(api::Verb::kUpdate, {api::Kind::kLease, "shop", "a"})).ok());
+}
+
+TEST(PermissionsTest, ACachedReadNeedsAWatch) {
+  EXPECT_TRUE(Authorize(api::ListCall{api::Kind::kPod, "shop"}).ok());
+  EXPECT_FALSE(Authorize(api::ListCall{api::Kind::kPod, "shop", api::Freshness::kCached}).ok());
+}
+
+TEST(PermissionsTest, TheWebhookHasTheManagersPermissions) {
+  const sim::World world;
+  const sim::ClusterReader cluster(world);
+  const AuthorizedReader reader(cluster);
+  reader.List(api::Kind::kPod, "shop");
+  EXPECT_TRUE(reader.status().ok());
+  reader.Read({api::Kind::kPod, "shop", "a"});
+  EXPECT_FALSE(reader.status().ok());
+}
+
+}  // namespace
+}  // namespace model
