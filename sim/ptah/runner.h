@@ -108,6 +108,10 @@ Statement NextStatement(const RunView& view);
 // Returns true if the statement takes effect as soon as it has ended, without a later COMMIT.
 bool Commits(const Database& database, const Statement& statement);
 
+// Records that the operation writes to Truth::databases[`database`], also in the runs that it
+// overtakes there.
+void NoteWriter(World& world, int32_t database, const std::string& operation_id);
+
 // Executes one statement of the operation in Truth::databases[`database`].
 void Execute(World& world, int32_t database, const std::string& operation_id,
              const Statement& statement);

@@ -155,8 +155,7 @@ struct Statement {
   // For a schema, its index in the declared schema. For a file of N statements, 0 writes the dirty
   // row, 1 to N are the file's own, and N + 1 records the file as applied.
   int32_t index = 0;
-  bool is_first = false;  // Of its run.
-  bool is_last = false;   // Of its plan or file.
+  bool is_last = false;  // Of its plan or file.
   // It succeeds, but leaves the database looking as before (FailureMode::kNoEffect).
   bool stays_unseen = false;
   friend bool operator==(const Statement&, const Statement&) = default;

@@ -507,7 +507,8 @@ class TestNightly:
                      "tools/mutation/harmless.py", "tools/mutation/mutants.py",
                      "tools/mutation/mutation_score.py", "tools/release/fresh_debian",
                      "tools/setup/build", "tools/testing/branch_coverage.py",
-                     "tools/testing/fuzz_readers", "tools/testing/same_bytes"):
+                     "tools/testing/fuzz_readers", "tools/testing/pairs",
+                     "tools/testing/same_bytes"):
             host.write(f"clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                        '[[ $* =~ exchanged ]] && echo TABLE public.customers\n'
                        '[[ ! $* =~ -race|older$|exchanged ]]\n')
