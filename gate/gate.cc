@@ -103,7 +103,6 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   if (options.quick) check.state_budget = kQuickStates;
   if (options.fail_fast) check.stop_at_level = model::Level::kInvariant;
   check.follow_replanning = true;
-  check.compare_ends = !options.explore.scenarios.empty();
   check.merge_checks_max = options.quick ? 0 : kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = engine::kNoLimit;

@@ -52,9 +52,8 @@ struct CheckResult {
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
   Scenario::Combine combine = Scenario::EVERYWHERE;
   engine::Statistics statistics;
-  uint64_t merge_checks = 0;              // Merged states verified.
-  uint64_t ends_not_compared = 0;         // See EndComparison::Kind::kNotComparable.
-  bool compares_only_new_writes = false;  // See Scenario::compare_ends.
+  uint64_t merge_checks = 0;       // Merged states verified.
+  uint64_t ends_not_compared = 0;  // See EndComparison::Kind::kNotComparable.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;  // By Property.

@@ -6,7 +6,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/random.h"
@@ -15,6 +14,8 @@
 #include "model/passes/check_context.h"
 #include "model/passes/recorder.h"
 #include "model/search/cut_runs.h"
+#include "model/search/durations.h"
+#include "sim/users/rejections.h"
 
 namespace model {
 namespace {
@@ -23,11 +24,14 @@ namespace api = lifecycle::api;
 
 // A longer run is not compared. recovery-ends judges whether it ends.
 constexpr int kComparedStepsMax = 3000;
+constexpr size_t kComparedRestsMax = 32;
 // Order 0 always takes the first step, so that runs soon meet in equal states. A difference counts
 // only if the runs without the fault have it in these further, random orders too.
 constexpr uint64_t kRandomOrders = 8;
 // The resolution of stored times. So short a delay changes a duration, but hardly any decision.
 constexpr int64_t kShortDelayMs = 1000;
+// Long enough to change a name or a duration that is given in minutes.
+constexpr int64_t kLongDelayMs = 60'000;
 
 // Lists the crash points of a pass, and takes none.
 class OrdinalsOfStops final : public engine::CrashSink<sim::World> {
@@ -45,12 +49,24 @@ Move WithoutLastFault(Move move) {
   return move;
 }
 
-bool HasUnknownOutcome(const sim::World& state) {
-  return absl::c_any_of(state.objects, [](const sim::Entry& entry) {
+// What the manager does not know about an Apply, as a set of bits. Its records differ with that.
+enum Doubt : uint8_t { kOutcome = 1, kJobExists = 2, kExecutorHasEnded = 4 };
+
+uint8_t DoubtsIn(const sim::World& state) {
+  uint8_t doubts = 0;
+  for (const sim::Entry& entry : state.objects) {
     const ResourceView view = ViewOf(entry.object);
-    return view.unresolved != nullptr ||
-           (view.proof != nullptr && view.proof->outcome() != api::proof_outcome::kApplySucceeded);
-  });
+    if (view.unresolved != nullptr) {
+      doubts |= kOutcome;
+      if (view.unresolved->job_uid().empty()) doubts |= kJobExists;
+      if (view.unresolved->may_write_until_ms() != 0) doubts |= kExecutorHasEnded;
+    }
+    if (view.proof != nullptr && view.proof->outcome() != api::proof_outcome::kApplySucceeded) {
+      doubts |= kOutcome;
+      if (view.proof->apply_job_uid().empty()) doubts |= kJobExists;
+    }
+  }
+  return doubts;
 }
 
 // Hashes the databases, what users have done, and the state of each resource in outline.
@@ -142,47 +158,9 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
                         });
 }
 
-// A value as a text and its numbers: "took 12s" is "took #s" and {12}.
-struct SplitValue {
-  std::string text;
-  std::vector<int64_t> numbers;
-};
-
-// The values of one place, as in a list, are joined.
-std::map<FactPlace, SplitValue> ValuesOf(const std::set<StoredFact>& facts) {
-  std::map<FactPlace, SplitValue> values;
-  for (const StoredFact& fact : facts) {
-    if (fact.kind != StoredFact::Kind::kHasValue) continue;
-    SplitValue& value = values[fact.place];
-    for (absl::string_view rest = fact.value; !rest.empty();) {
-      const absl::string_view digits = rest.substr(0, rest.find_first_not_of("0123456789"));
-      int64_t number = 0;
-      const bool is_number = absl::SimpleAtoi(digits, &number);
-      if (is_number) value.numbers.push_back(number);
-      value.text += is_number ? '#' : rest.front();
-      rest.remove_prefix(is_number ? digits.size() : 1);
-    }
-  }
-  return values;
-}
-
-// Whether one short delay changes `prompt` into `delayed`, and that many `delays` suffice to change
-// it into `actual`. The text and every number that a delay leaves alone must be equal.
-bool IsWithinDelays(const SplitValue& prompt, const SplitValue& delayed, const SplitValue& actual,
-                    int64_t delays) {
-  for (const SplitValue* other : {&delayed, &actual}) {
-    if (other->text != prompt.text || other->numbers.size() != prompt.numbers.size()) return false;
-  }
-  for (size_t at = 0; at < prompt.numbers.size(); ++at) {
-    const int64_t growth = std::abs(delayed.numbers[at] - prompt.numbers[at]);
-    if (std::abs(actual.numbers[at] - prompt.numbers[at]) > growth * delays) return false;
-  }
-  return delayed.numbers != prompt.numbers;
-}
-
 // Whether the pass has a failed request, and delivers a Warning that names the object
-// of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces
-// a loss in that.
+// of `place`. A Pod's name starts with its Job's. Every Warning is about the resource, so none
+// announces a loss in that.
 bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
   const bool may_have_failed = faulted.trace.faulted || !faulted.end.truth.rejections.empty();
   if (!may_have_failed || !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
@@ -190,10 +168,26 @@ bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
   const size_t begin = place.object.find('/') + 1;
   const std::string name = place.object.substr(begin, place.object.find(' ') - begin);
+  const bool is_pod = absl::StartsWith(place.object, "pod/");
   return absl::c_any_of(faulted.trace.warnings, [&](const std::string& warning) {
     const std::vector<std::string> words =
         absl::StrSplit(MaskedText(warning), absl::ByAnyChar(" /,;:\"()"));
-    return absl::c_linear_search(words, name);
+    return absl::c_any_of(words, [&](const std::string& word) {
+      return word == name || (is_pod && absl::EndsWith(word, "*") && absl::StartsWith(name, word));
+    });
+  });
+}
+
+bool ClaimsAnApply(const PassRecord& record) {
+  if (!record.trace.writes.Has(Write::kClaimWritten)) return false;
+  const api::ActiveOperation* claim =
+      guarantees::ResourceAt(record.end, record.trace.resource).claim;
+  return claim != nullptr && IsApply(*claim);
+}
+
+bool HasNewObject(const sim::World& before, const sim::World& after) {
+  return absl::c_any_of(after.objects, [&](const sim::Entry& entry) {
+    return before.Find(entry.object->key) == nullptr;
   });
 }
 
@@ -204,12 +198,14 @@ struct LostWrites::End {
   base::Hash128 outcome;
   std::set<StoredFact> facts;
   std::optional<Course> after_a_refresh = {};
+  std::optional<Course> after_help = {};  // In the first order. It has no end if nobody helps.
 };
 
 LostWrites::LostWrites(const OperatorSystem& system)
     : system_(system.Endless().ForWalks()), runner_(system.runner()) {}
 LostWrites::~LostWrites() = default;
 
+// The stops after a failed request follow that request.
 std::vector<Move> LostWrites::FaultsOf(const sim::World& state,
                                        const OperatorSystem::Step& pass) const {
   std::vector<Move> moves;
@@ -244,19 +240,23 @@ LostWrites::TakenPass LostWrites::TakePass(const sim::World& state, const Move& 
   return {std::move(record), std::move(next)};
 }
 
-// Like the quiet phase of a walk. Returns nullopt if the state is at rest or is a deadlock.
-std::optional<OperatorSystem::Step> LostWrites::NextStep(const sim::World& state, uint64_t order) {
+QuietSteps LostWrites::QuietStepsIn(const sim::World& state) {
   std::vector<OperatorSystem::Step> steps;
   system_.Steps(state, steps);
-  const QuietSteps quiet = QuietStepsOf(std::move(steps));
-  const auto one_of = [&](const std::vector<OperatorSystem::Step>& offered) {
-    return order == 0 ? offered.front()
-                      : base::Random(system_.Key(state).lo + order).OneOf(offered);
-  };
-  if (!quiet.automatic.empty()) return one_of(quiet.automatic);
-  const engine::StateStatus status = system_.EndStateOf(state).Status();
-  if (status == engine::StateStatus::kOpen) return quiet.clock;
-  if (status == engine::StateStatus::kWaiting && !quiet.help.empty()) return one_of(quiet.help);
+  return QuietStepsOf(std::move(steps));
+}
+
+OperatorSystem::Step LostWrites::OneOf(const std::vector<OperatorSystem::Step>& steps,
+                                       const sim::World& state, uint64_t order) {
+  return order == 0 ? steps.front() : base::Random(system_.Key(state).lo + order).OneOf(steps);
+}
+
+// Like the quiet phase of a walk, without users. Returns nullopt if the state is at rest or is a
+// deadlock.
+std::optional<OperatorSystem::Step> LostWrites::NextStep(const sim::World& state, uint64_t order) {
+  const QuietSteps quiet = QuietStepsIn(state);
+  if (!quiet.automatic.empty()) return OneOf(quiet.automatic, state, order);
+  if (system_.EndStateOf(state).Status() == engine::StateStatus::kOpen) return quiet.clock;
   return std::nullopt;
 }
 
@@ -268,39 +268,92 @@ sim::World LostWrites::Take(const sim::World& state, const OperatorSystem::Step&
   return runner_.NextState(std::move(record));
 }
 
-LostWrites::Course LostWrites::Follow(sim::World state, uint64_t order, const OnPass& on_pass) {
+// Takes steps until the next rest. With `on_pass` or a random order, `state` becomes that rest.
+LostWrites::Course LostWrites::Follow(sim::World& state, uint64_t order, Until until,
+                                      const OnPass& on_pass) {
   const bool is_remembered = order == 0 && !on_pass;
-  state = StartOfQuietPhase(std::move(state));
-  std::vector<std::pair<engine::Key128, bool>> trail;  // With HasUnknownOutcome().
+  std::vector<std::pair<engine::Key128, uint8_t>> trail;  // With DoubtsIn().
   Course course;
+  bool is_cut = false;
+  const OnPass watch = [&](const PassRecord& record) {
+    is_cut = until == Until::kNextApply && ClaimsAnApply(record);
+    if (on_pass) on_pass(record);
+  };
   while (trail.size() < kComparedStepsMax) {
     const engine::Key128 key = system_.Key(state);
     if (is_remembered) {
       // A state of this very trail has no end so far, which is right for a cycle.
-      const auto [known, is_new] = courses_.try_emplace(key);
+      const auto [known, is_new] = courses_.try_emplace({key, until});
       course = known->second;
       if (!is_new) break;
     }
-    trail.emplace_back(key, HasUnknownOutcome(state));
+    trail.emplace_back(key, DoubtsIn(state));
     if (const std::optional<OperatorSystem::Step> step = NextStep(state, order)) {
-      state = Take(state, *step, on_pass);
-      continue;
+      sim::World next = Take(state, *step, watch);
+      if (!is_cut) {
+        state = std::move(next);
+        continue;
+      }
     }
     std::unique_ptr<End>& end = ends_[key];
     if (end == nullptr)
       end = std::make_unique<End>(End{state, OutcomeOfRun(state), FactsOfStore(state)});
-    course.end = end.get();
-    course.end_ms = state.now_ms;
+    course = {.end = end.get(), .end_ms = state.now_ms, .precedes_apply = is_cut};
     break;
   }
   for (auto at = trail.rbegin(); at != trail.rend(); ++at) {
-    course.had_unknown_outcome |= at->second;
-    if (is_remembered) courses_[at->first] = course;
+    course.doubts |= at->second;
+    if (is_remembered) courses_[{at->first, until}] = course;
   }
   return course;
 }
 
+// Returns each rest of the run from `state`. Between two of them, a user takes one helpful action.
+std::vector<LostWrites::Course> LostWrites::RestsOf(sim::World state, uint64_t order,
+                                                    const OnPass& on_pass) {
+  const bool is_remembered = order == 0 && !on_pass;
+  state = StartOfQuietPhase(std::move(state));
+  if (!state.truth.rejections.empty()) sim::TakeLift(state);
+  const auto after_help = [&]() -> Course {
+    if (system_.EndStateOf(state).Status() != engine::StateStatus::kWaiting) return {};
+    const std::vector<OperatorSystem::Step> help = QuietStepsIn(state).help;
+    if (help.empty()) return {};
+    state = Take(state, OneOf(help, state, order), nullptr);
+    return Follow(state, order, Until::kRest, on_pass);
+  };
+  std::vector<Course> rests;
+  for (Course rest = Follow(state, order, Until::kRest, on_pass);
+       rest.end != nullptr && rests.size() < kComparedRestsMax;) {
+    rests.push_back(rest);
+    if (is_remembered && !rest.end->after_help) {
+      state = rest.end->state;
+      rest.end->after_help = after_help();
+    }
+    rest = is_remembered ? *rest.end->after_help : after_help();
+    rest.doubts |= rests.back().doubts;
+  }
+  return rests;
+}
+
+// Every fault of a pass is compared with the same runs.
+const std::vector<LostWrites::Course>& LostWrites::RestsInOrder(const sim::World& state,
+                                                                uint64_t order) {
+  const auto [known, is_new] = random_rests_.try_emplace({system_.Key(state), order});
+  if (is_new) known->second = RestsOf(state, order);
+  return known->second;
+}
+
+// Returns the one of `rests` with the same outcome as `model`, or else a course without an end.
+LostWrites::Course LostWrites::RestLike(const Course& model, const std::vector<Course>& rests) {
+  const auto found = absl::c_find_if(rests, [&](const Course& rest) {
+    return model.end != nullptr && rest.end != nullptr && model.end->outcome == rest.end->outcome &&
+           model.doubts == rest.doubts;
+  });
+  return found == rests.end() ? Course() : *found;
+}
+
 // Lets the longest refresh interval pass, since a write that a refresh repeats is only delayed.
+// Stops before another Apply, whose records would replace those that lack the write.
 LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pass) {
   if (course.end == nullptr) return course;
   std::optional<Course>& later = course.end->after_a_refresh;
@@ -311,21 +364,20 @@ LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pas
         left_ms = std::max(left_ms, WithJitter(IntervalMs(view, runner_.timing())));
     }
     Course latest = {.end = course.end};
-    while (latest.end != nullptr) {
+    while (latest.end != nullptr && !latest.precedes_apply) {
       const sim::World& state = latest.end->state;
-      std::vector<OperatorSystem::Step> steps;
-      system_.Steps(state, steps);
-      const std::optional<OperatorSystem::Step> clock = QuietStepsOf(std::move(steps)).clock;
+      const std::optional<OperatorSystem::Step> clock = QuietStepsIn(state).clock;
       if (!clock) break;
       sim::World advanced = Take(state, *clock, nullptr);
       left_ms -= std::max<int64_t>(advanced.now_ms - state.now_ms, 1);
       if (left_ms < 0) break;
-      const Course next = Follow(std::move(advanced), /*order=*/0, on_pass);
-      latest = {next.end, latest.had_unknown_outcome || next.had_unknown_outcome};
+      const uint8_t doubts = latest.doubts;
+      latest = Follow(advanced, /*order=*/0, Until::kNextApply, on_pass);
+      latest.doubts |= doubts;
     }
     later = latest;
   }
-  return {later->end, course.had_unknown_outcome || later->had_unknown_outcome};
+  return {later->end, static_cast<uint8_t>(course.doubts | later->doubts)};
 }
 
 // Returns whether the pass over `resource` in `start` belongs to a reading, while the resource does
@@ -343,30 +395,28 @@ bool LostWrites::AwaitsItsRefresh(const sim::World& start, const api::Key& resou
   return !has_refreshed;
 }
 
-// Returns the places whose value measures time, and differs by no more than the fault has delayed
-// the run. `start` is the state before the pass, and the others are those after it. To learn how
-// fast a value grows, this delays the run without the fault, before or after its pass.
-std::set<FactPlace> LostWrites::PlacesExplainedByDelay(const sim::World& start,
-                                                       const sim::World& plain,
-                                                       const sim::World& faulted) {
+// Returns the places whose value at `rest` measures time, and differs by no more than the fault has
+// delayed the run. To learn how fast a value grows, this delays the run without the fault, before
+// or after its pass.
+std::set<FactPlace> LostWrites::PlacesExplainedByDelay(const Trial& trial, const Course& rest) {
   // The key of a state omits the times that are only shown, so no remembered course will do.
-  const auto follow = [this](sim::World state, int64_t delay_ms) {
+  const auto follow = [&](sim::World state, int64_t delay_ms) {
     state.now_ms += delay_ms;
-    return Follow(std::move(state), /*order=*/0, [](const PassRecord&) {});
+    return RestLike(rest, RestsOf(std::move(state), /*order=*/0, [](const PassRecord&) {}));
   };
-  const Course with_fault = follow(faulted, 0);
+  const Course faulted = follow(trial.faulted.next, 0);
   std::set<FactPlace> places;
-  for (const sim::World* state : {&start, &plain}) {
+  for (const sim::World* state : {&trial.start, &trial.reference.next}) {
     const Course prompt = follow(*state, 0);
-    const Course delayed = follow(*state, kShortDelayMs);
-    if (with_fault.end == nullptr || prompt.end == nullptr || delayed.end == nullptr) continue;
-    const int64_t delay_ms = std::abs(with_fault.end_ms - prompt.end_ms);
-    const int64_t delays = (delay_ms + kShortDelayMs - 1) / kShortDelayMs;
-    auto delayed_values = ValuesOf(delayed.end->facts);
-    auto faulted_values = ValuesOf(with_fault.end->facts);
-    for (const auto& [place, value] : ValuesOf(prompt.end->facts)) {
-      if (IsWithinDelays(value, delayed_values[place], faulted_values[place], delays))
-        places.insert(place);
+    if (faulted.end == nullptr || prompt.end == nullptr) continue;
+    for (const int64_t unit_ms : {kShortDelayMs, kLongDelayMs}) {
+      const Course delayed = follow(*state, unit_ms);
+      if (delayed.end == nullptr) continue;
+      const int64_t delays = (std::abs(faulted.end_ms - prompt.end_ms) + unit_ms - 1) / unit_ms;
+      places.merge(PlacesWithinDelays({.prompt = prompt.end->facts,
+                                       .delayed = delayed.end->facts,
+                                       .actual = faulted.end->facts},
+                                      delays));
     }
   }
   return places;
@@ -390,48 +440,83 @@ std::optional<engine::Event> LostWrites::WriteOf(const TakenPass& reference,
     }
   };
   find(reference.record);
-  AfterARefresh(Follow(reference.next, /*order=*/0, find), find);
+  for (const Course& rest : RestsOf(reference.next, /*order=*/0, find)) AfterARefresh(rest, find);
   return found;
 }
 
 EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
-  const TakenPass reference = TakePass(state, WithoutLastFault(move));
-  EndComparison comparison = Compare(state, move, reference);
+  return Compare(state, move, TakePass(state, WithoutLastFault(move)));
+}
+
+void LostWrites::CompareEachFault(
+    const sim::World& state, const OperatorSystem::Step& pass,
+    absl::FunctionRef<bool(const Move&, const EndComparison&)> visit) {
+  const TakenPass plain = TakePass(state, {.step = pass});
+  std::optional<TakenPass> failed;  // With the failed request that the next stops follow.
+  for (const Move& move : FaultsOf(state, pass)) {
+    const bool is_second_fault = !move.picks.empty() && move.crash_point != 0;
+    if (!is_second_fault) failed.reset();
+    if (is_second_fault && !failed) failed = TakePass(state, WithoutLastFault(move));
+    if (!visit(move, Compare(state, move, failed ? *failed : plain))) return;
+  }
+}
+
+EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
+                                  const TakenPass& reference) {
+  using enum EndComparison::Kind;
+  TakenPass faulted = TakePass(state, move);
+  const Trial trial = {state, reference, faulted, /*stops=*/move.crash_point != 0};
+  // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
+  // writes.
+  const bool is_paused = !reference.record.result || (!faulted.record.result && !trial.stops);
+  // The manager rightly reports a request that keeps failing, and may give it up.
+  const bool keeps_failing =
+      faulted.next.truth.rejections.size() > reference.next.truth.rejections.size();
+  EndComparison comparison = {kNotComparable};
+  if (!is_paused && !faulted.record.trace.resumed && !keeps_failing) {
+    comparison = CompareRuns(trial);
+    // An object that is named by the clock is created again only if the restart takes time.
+    if (comparison.kind != kLost && trial.stops && HasNewObject(state, faulted.next)) {
+      faulted.next.now_ms += kLongDelayMs;
+      if (EndComparison slow = CompareRuns(trial); slow.kind == kLost) comparison = std::move(slow);
+    }
+  }
   comparison.writes = reference.record.trace.writes;
   return comparison;
 }
 
-EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
-                                  const TakenPass& reference_pass) {
+// A later Apply may overwrite the lost value, so this compares the runs at each of their rests.
+EndComparison LostWrites::CompareRuns(const Trial& trial) {
   using enum EndComparison::Kind;
-  const TakenPass pass = TakePass(state, move);
-  const PassRecord& record = pass.record;
-  const bool stops = move.crash_point != 0;
-  // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
-  // writes.
-  const bool is_paused = !reference_pass.record.result || (!record.result && !stops);
-  if (is_paused || record.trace.resumed) return {kNotComparable};
+  const std::vector<Course> plain_rests = RestsOf(trial.reference.next, /*order=*/0);
+  EndComparison result = {kNotComparable};
+  for (const Course& rest : RestsOf(trial.faulted.next, /*order=*/0)) {
+    EndComparison at_rest = CompareRests(trial, rest, RestLike(rest, plain_rests));
+    if (at_rest.kind == kLost) return at_rest;
+    if (at_rest.kind == kSame) result = {kSame};
+  }
+  return result;
+}
 
-  Course faulted = Follow(pass.next, /*order=*/0);
-  const Course plain = Follow(reference_pass.next, /*order=*/0);
-  const auto is_comparable = [&](const Course& reference) {
-    return faulted.end != nullptr && reference.end != nullptr &&
-           faulted.end->outcome == reference.end->outcome &&
-           faulted.had_unknown_outcome == reference.had_unknown_outcome;
-  };
-  if (!is_comparable(plain)) return {kNotComparable};
+EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted,
+                                       const Course& plain) {
+  using enum EndComparison::Kind;
+  if (plain.end == nullptr) return {kNotComparable};
   if (faulted.end == plain.end || faulted.end->facts == plain.end->facts) return {kSame};
 
-  faulted = AfterARefresh(faulted);
+  const PassRecord& record = trial.faulted.record;
+  const Course refreshed = AfterARefresh(faulted);
   // Other steps may come before the pass, unless the reference needs its failed request.
-  const sim::World& start = reference_pass.record.trace.faulted ? reference_pass.next : state;
+  const sim::World& start =
+      trial.reference.record.trace.faulted ? trial.reference.next : trial.start;
   std::vector<const std::set<StoredFact>*> references;
   std::vector<FactDifference> differences;
   for (uint64_t order = 0; order <= kRandomOrders; ++order) {
-    const Course reference = AfterARefresh(order == 0 ? plain : Follow(start, order));
-    if (!is_comparable(reference)) continue;
+    const Course rest = order == 0 ? plain : RestLike(faulted, RestsInOrder(start, order));
+    const Course reference = RestLike(refreshed, {AfterARefresh(rest)});
+    if (reference.end == nullptr) continue;
     references.push_back(&reference.end->facts);
-    differences = DifferencesOf(faulted.end->facts, references);
+    differences = DifferencesOf(refreshed.end->facts, references);
     if (differences.empty()) return {kSame};
   }
   const auto is_announced = [&](const FactDifference& one) {
@@ -440,25 +525,25 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
     };
     // The run without this fault may give up too: after an earlier failed request of its pass, or
     // under a rejection that still lasts.
-    return by(reference_pass.record) || (!stops && by(record));
+    return by(trial.reference.record) || (!trial.stops && by(record));
   };
   std::erase_if(differences, is_announced);
   if (differences.empty()) return {kNotComparable};
-  const std::set<FactPlace> durations =
-      PlacesExplainedByDelay(state, reference_pass.next, pass.next);
+  const std::set<FactPlace> durations = PlacesExplainedByDelay(trial, faulted);
   std::erase_if(differences, [&](const FactDifference& one) {
     return one.fact.kind == StoredFact::Kind::kHasValue && durations.contains(one.fact.place);
   });
   if (differences.empty()) return {kNotComparable};
   // The run without the fault decides, because the lost write may be what ends the refreshes.
-  if (AwaitsItsRefresh(state, record.trace.resource, plain)) return {kNotComparable};
+  if (AwaitsItsRefresh(trial.start, record.trace.resource, plain)) return {kNotComparable};
 
   const StoredFact& fact = differences.front().fact;
-  std::optional<engine::Event> write = WriteOf(reference_pass, {fact.place, fact.other});
-  const std::string text = absl::StrCat(api::ShortName(record.trace.resource), ": after ",
-                                        stops ? "a crash" : "a failed request", ", the run ends ",
-                                        DifferenceText(differences.front(), faulted.end->facts),
-                                        write ? "; see the write at " + write->source() : "");
+  std::optional<engine::Event> write = WriteOf(trial.reference, {fact.place, fact.other});
+  const std::string text =
+      absl::StrCat(api::ShortName(record.trace.resource), ": after ",
+                   trial.stops ? "a crash" : "a failed request", ", the run ends ",
+                   DifferenceText(differences.front(), refreshed.end->facts),
+                   write ? "; see the write at " + write->source() : "");
   return {.kind = kLost, .text = text, .write = std::move(write)};
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/schedule.h"
 #include "lifecycle/api/client.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "model/catalog/declared_writes.h"
@@ -37,6 +38,9 @@ enum class Feature {
   kDurationInEveryPass,
   kDurationAfterAPlaceholder,  // Like kDurationOnce, but the value is "running" until then.
   kOverwritesLastRun,          // Instead of a receipt, it renames the Job in status.lastRun.
+  kReceiptOfAFailureOnce,      // The pass that retires any Apply stores its outcome, if it can.
+  kBackupNamedByTheClock,      // Like kReceiptInEveryPass, but it first creates a ConfigMap.
+  kBackupNamedByTheJob,
 };
 Feature feature = Feature::kReceiptOnce;
 const char* declared_kinds = "PtahMigration";
@@ -64,9 +68,27 @@ class MigrationWatcher final : public api::Env {
   api::Env& env_;
 };
 
+bool HasBackup() {
+  return feature == Feature::kBackupNamedByTheClock || feature == Feature::kBackupNamedByTheJob;
+}
+
+absl::Status CreateBackup(api::Client client, const api::PtahMigration& migration) {
+  api::ConfigMap backup;
+  api::ObjectMeta& meta = *backup.mutable_metadata();
+  meta.set_namespace_(migration.metadata().namespace_());
+  meta.set_name(feature == Feature::kBackupNamedByTheJob
+                    ? migration.status().last_run().job_name()
+                    : absl::StrCat("backup-", client.WallMs() / 1000));
+  const absl::Status created = client.Create(backup).status();
+  return api::IsAlreadyExists(created) ? absl::OkStatus() : created;
+}
+
 bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrationStatus& after) {
   const bool is_applying = after.active_operation().type() == api::operation::kApply;
   if (feature == Feature::kDurationAfterAPlaceholder && is_applying) return true;
+  const bool has_failed = after.last_run().outcome() == api::run_outcome::kFailed;
+  if (feature == Feature::kReceiptOfAFailureOnce && has_failed)
+    return before.active_operation().type() == api::operation::kApply && !is_applying;
   if (after.last_run().outcome() != api::run_outcome::kApplied) return false;
   if (feature == Feature::kReceiptAfterEachHistory)
     return before.active_operation().type() == api::operation::kHistory &&
@@ -76,8 +98,8 @@ bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrati
   const bool refreshes =
       !before.has_active_operation() && after.active_operation().type() == api::operation::kResolve;
   return retires_apply || feature == Feature::kReceiptInEveryPass ||
-         feature == Feature::kDurationInEveryPass ||
-         (feature == Feature::kReceiptAtEachRefresh && refreshes);
+         feature == Feature::kDurationInEveryPass || feature == Feature::kReceiptOfAFailureOnce ||
+         HasBackup() || (feature == Feature::kReceiptAtEachRefresh && refreshes);
 }
 
 }  // namespace
@@ -102,6 +124,10 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
     return result;
   api::PtahMigration next = *watcher.last;
   api::Subresource part = api::Subresource::kMain;
+  if (HasBackup() && !next.metadata().annotations().contains(kReceipt)) {
+    const absl::Status created = CreateBackup({env, controller.configuration.user}, next);
+    if (!created.ok()) return created;
+  }
   if (feature == Feature::kOverwritesLastRun) {
     next.mutable_status()->mutable_last_run()->set_job_name("another");
     part = api::Subresource::kStatus;
@@ -221,6 +247,18 @@ TEST(NewWriteTest, ALostConditionIsAViolation) {
   ExpectViolation(CheckFeature(Feature::kConditionOnce), "without status.conditions[HasApplied]");
 }
 
+TEST(NewWriteTest, AValueThatALaterApplyOverwritesIsLostAllTheSame) {
+  const LoadedScenario corrected = LoadNamedScenario("scenarios", "migration-corrected").value();
+  ExpectViolation(CheckFeature(Feature::kReceiptOfAFailureOnce, corrected),
+                  "the run ends without metadata.annotations[example.com/applied-by]");
+  EXPECT_EQ(ViolationsText(CheckFeature(Feature::kReceiptInEveryPass, corrected)), "");
+}
+
+TEST(NewWriteTest, ARestartMustNotCreateAnObjectThatIsNamedByTheClockAgain) {
+  ExpectViolation(CheckFeature(Feature::kBackupNamedByTheClock), "with 2 instead of 1 of config");
+  EXPECT_EQ(ViolationsText(CheckFeature(Feature::kBackupNamedByTheJob)), "");
+}
+
 // Its Apply waits for a Lease to expire, and a crash starts that wait again.
 TEST(NewWriteTest, ADurationThatAFaultLengthensIsNotLost) {
   const LoadedScenario scenario =
@@ -228,7 +266,6 @@ TEST(NewWriteTest, ADurationThatAFaultLengthensIsNotLost) {
   feature = Feature::kDurationInEveryPass;
   CheckOptions options;
   options.faults_max = 0;
-  options.compare_ends = true;
   EXPECT_EQ(ViolationsText(Check(scenario, options).value()), "");
 }
 

@@ -70,6 +70,14 @@ std::string Masked(absl::string_view text, std::vector<std::string>* names = nul
   return masked;
 }
 
+// Whether the field only tells how or when the status of a condition came about.
+bool ExplainsCondition(const google::protobuf::Message& message, const api::Field& field) {
+  if (message.GetDescriptor() != api::Condition::descriptor()) return false;
+  const bool is_false = static_cast<const api::Condition&>(message).status() == "False";
+  return field.json_name == "reason" || field.json_name == "message" ||
+         (is_false && field.json_name == "observedGeneration");
+}
+
 class FactCollector {
  public:
   void AddObject(const sim::StoredObject& object) {
@@ -97,10 +105,8 @@ class FactCollector {
   using Message = google::protobuf::Message;
 
   void AddFields(const Message& message, const std::string& prefix) {
-    const bool is_condition = message.GetDescriptor() == api::Condition::descriptor();
     for (const api::Field& field : api::FieldsOf(message.GetDescriptor())) {
-      const bool explains = field.json_name == "reason" || field.json_name == "message";
-      if (api::IsPresent(message, field) && !(is_condition && explains))
+      if (api::IsPresent(message, field) && !ExplainsCondition(message, field))
         AddField(message, field, absl::StrCat(prefix, field.json_name));
     }
   }

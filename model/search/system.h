@@ -93,7 +93,7 @@ class OperatorSystem {
     bool follow_replanning = false;  // See model/search/replanning.h.
     bool probe = true;               // Probe every state.
     // Lost writes may be checked (lost_writes.h). The windows of other designs lose some by design.
-    bool compare_ends = false;
+    bool finds_lost_writes = false;
     Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
     // Checks single steps against the specification. Optional; not owned.
     sampled::Sampler* sampler = nullptr;
@@ -138,7 +138,7 @@ class OperatorSystem {
   State TakeUnchecked(const State& state, const sim::WorldStep& step) const;
   engine::StateStatus Check(const State& state, engine::Visit& visit);
   EndState EndStateOf(const State& state) const { return {state, actors_, runner_}; }
-  bool MayCompareEnds() const { return options_.compare_ends; }
+  bool MayCompareEnds() const { return options_.finds_lost_writes; }
   const PassRunner& runner() const { return runner_; }
   bool IsEndless() const { return options_.readings == Readings::kEndless; }
   size_t PropertyCount() const { return Properties().size(); }

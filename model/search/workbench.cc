@@ -203,7 +203,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
           .resync = options.resync,
           .follow_replanning = options.follow_replanning,
           .probe = options.probe,
-          .compare_ends = options.design.name == current.name && !options.search_only,
+          .finds_lost_writes = options.design.name == current.name && !options.search_only,
           .comparer = options.search_only ? nullptr : &parts->comparer,
           .sampler = parts->sampler ? &*parts->sampler : nullptr,
           .memos = {&parts->caches->setup_passes, &parts->caches->passes}});

@@ -56,8 +56,7 @@ struct CheckOptions {
   // Skip the comparison properties, which run the controllers in states that the search does not
   // reach.
   bool search_only = false;
-  bool compare_ends = false;  // As if every scenario had that field.
-  bool probe = true;          // Run the first passes after a restart in every state.
+  bool probe = true;  // Run the first passes after a restart in every state.
   // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;
   // Allow one crash in addition to the scenario's own fault bound.

@@ -323,7 +323,6 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (const model::FoundWindow& found : result.known_windows) AddKnownWindow(found, report);
   AddExcused(result.excused, report);
   report.mutable_script_errors()->Add(result.script_errors.begin(), result.script_errors.end());
-  report.set_compares_only_new_writes(result.compares_only_new_writes);
   report.set_ends_not_compared(result.ends_not_compared);
   report.set_scripts_skipped(result.scripts_skipped);
   *report.mutable_changes() = ChangesOf(result.deviations);

@@ -376,7 +376,6 @@ std::vector<std::string> UnreachedCounts(const GateReport& report) {
 
 // What no search checks, and what the lifecycle does not repair. See: docs/gate/limits.md.
 constexpr const char* kLimitsOfEverySearch[] = {
-    "RBAC is not checked: the simulated manager may write any kind",
     "only simulated faults are injected; for example, the database keeps every commit",
     "some uses have no scenario, such as three resources, or suspending a release that fails",
     "a lost write is not seen if it stores only a time or a condition's reason",
@@ -389,13 +388,9 @@ constexpr const char* kLimitsOfEverySearch[] = {
 
 // Says where the search has not looked for lost writes. Empty if it has looked everywhere.
 std::string UncomparedText(const GateReport& report) {
-  std::vector<std::string> parts;
-  if (const uint64_t runs = SumOver(report, &ScenarioReport::ends_not_compared); runs > 0)
-    parts.push_back(Plural(runs, "run") + " that cannot be compared");
-  const size_t scenarios = absl::c_count_if(
-      report.scenarios(), [](const ScenarioReport& one) { return one.compares_only_new_writes(); });
-  if (scenarios > 0) parts.push_back(Plural(scenarios, "scenario") + " unless the write is new");
-  return parts.empty() ? "" : "checking for lost writes in " + absl::StrJoin(parts, ", and in ");
+  const uint64_t runs = SumOver(report, &ScenarioReport::ends_not_compared);
+  if (runs == 0) return "";
+  return "checking for lost writes in " + Plural(runs, "run") + " that cannot be compared";
 }
 
 bool IsBounded(const GateReport& report) {

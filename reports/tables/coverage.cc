@@ -87,8 +87,7 @@ void AddWrite(const CoverageItem& item, const ReachedNames& reached, CoverageRep
     } else if (item.stops_after() == 0) {
       AddProblem(item, "was never stopped after", coverage);
     } else if (reached.at({item.name(), item.family()}).compared == 0) {
-      AddProblem(item, "was never checked for a lost write; see `compare_ends` in scenario.proto",
-                 coverage);
+      AddProblem(item, "was never checked for a lost write", coverage);
     }
   }
   if (item.reached() > 0) coverage.set_writes_reached(coverage.writes_reached() + 1);

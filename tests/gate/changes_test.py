@@ -1,5 +1,6 @@
 """Tests the gate as a maintainer meets it: after a change, with a limit, or with a new script."""
 
+import json
 import re
 import shutil
 import subprocess
@@ -101,6 +102,27 @@ def test_a_loss_that_the_reference_run_announces_is_no_violation(gate):
     # An earlier rejection keeps only the run without the last fault from setting a Job's TTL.
     printed = gate.report(3, "gate migration-lease-deleted-forbidden --states-max 1500")
     assert "VIOLATION" not in printed
+
+
+def test_naming_a_scenario_only_selects_it(gate):
+    lines = (TREE / "scenarios/order.txt").read_text().splitlines()[1:]
+    names = [line.split()[0] for line in sorted(lines, key=lambda line: -int(line.split()[1]))]
+    name = "migration-second-release-not-granted"
+    reports = []
+    for selection in (name, f"--shard {names.index(name) + 1}/{len(names)}"):
+        gate.report(0, f"gate {selection} --json report.json")
+        result = json.loads((gate.directory / "report.json").read_text())
+        (scenario,) = result["gate"]["scenarios"]
+        reports.append({key: scenario[key] for key in ("scenario", "verdict", "states", "passes",
+                                                       "properties", "ends_not_compared")})
+    assert reports[0] == reports[1]
+    compared = {one["name"]: int(one["premises"]) for one in reports[0]["properties"]}
+    assert compared["stop-loses-no-write"] > 0
+
+
+def test_a_scenario_with_a_reserved_field_still_opens(gate):
+    (gate.directory / "old.textproto").write_text("family: SCHEMA compare_ends: true\n")
+    gate.report(0, "gate --quick ./old.textproto")
 
 
 def test_a_pass_names_the_checks_that_it_left_out(gate):

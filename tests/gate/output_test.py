@@ -69,10 +69,10 @@ def test_every_report_lists_what_was_not_checked(gate):
     printed = gate.report(0, "gate --quick --verbose --json json --html html", gate.directory)
     files = [(gate.directory / name).read_text() for name in ("json", "html")]
     for report in (" ".join(printed.split()), *files):
-        assert "in 2 scenarios unless the write is new" in report
+        assert re.search(r"checking for lost writes in \d+ runs", report)
         assert re.search(r"left out: the end of \d+ long runs", report)
         assert re.search(r"\d+ of \d+ lifecycle rules", report)
-        assert "limit: RBAC is not checked" in report
+        assert "limit: only simulated faults are injected" in report
 
 
 def test_only_a_checked_guarantee_holds(gate):
