@@ -51,6 +51,10 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
     if (!cause.replay().empty() && !base::ChangedSince().empty())
       cause.set_blame(absl::StrCat(cause.replay(), " --blame ", base::ChangedSince()));
     cause.set_explain(absl::StrCat(base::Program(), " explain ", cause.property()));
+    for (reports::CauseReport::OtherHarm& harm : *cause.mutable_other_harms()) {
+      const std::string name = absl::StrCat(cause.number(), "-", harm.property(), ".schedule");
+      harm.set_schedule_file(run.Save(name, harm.schedule()));
+    }
   }
 }
 

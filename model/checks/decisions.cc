@@ -222,7 +222,8 @@ bool IsProjectionOf(const api::ConfigMap& existing, const api::PtahSchemaPlan& p
   };
   const auto& owners = existing.metadata().owner_references();
   return has_label(api::label::kManagedBy, api::label::kManagedByValue) &&
-         has_label(api::label::kSchema, plan.spec().schema_ref().name()) &&
+         has_label(api::label::kSchema,
+                   plan.spec().schema_ref().name().substr(0, kLabelLengthMax)) &&
          has_label(api::label::kPlan, plan.metadata().name()) && owners.size() == 1 &&
          owners[0].uid() == plan.metadata().uid() && existing.immutable() &&
          existing.data().empty() && existing.metadata().deletion_timestamp_ms() == 0;

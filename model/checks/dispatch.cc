@@ -239,6 +239,7 @@ std::vector<PropertyInfo> DispatchInvariants() {
       {.name = "finalizer-before-claim",
        .level = Level::kInvariant,
        .risk = Risk::kForgotten,
+       .may_stop_sql = true,
        .definition = "The operator works on a claim or a proof only under the finalizer, so that "
                      "the resource cannot disappear while its Job runs.",
        .check = "After every write. If a user removes the finalizer, only a pending Lease release "

@@ -18,7 +18,8 @@ struct DocumentedWait {
   absl::string_view subject;         // For messages: "the frame".
   std::optional<int64_t> left_ms{};  // Negative if overdue; nullopt if time does not end the wait.
   int64_t lifecycle::api::Timing::* poll_ms = &lifecycle::api::Timing::supervision_poll_ms;
-  bool may_sleep = false;  // The pass may requeue for the end of the wait instead of polling.
+  bool may_sleep = false;      // The pass may requeue for the end of the wait instead of polling.
+  bool is_configured = false;  // Its length is a setting in the resource's spec.
 };
 
 // Returns the wait that applies at the start of a fault-free pass. Returns nullopt if there is

@@ -146,6 +146,7 @@ std::vector<PropertyInfo> JobInvariants() {
       {.name = "job-matches-its-spec",
        .level = Level::kInvariant,
        .risk = Risk::kUnauthorized,
+       .may_stop_sql = true,
        .definition = "A Job that is created before the next edit of its resource receives the "
                      "registry and database settings of that resource.",
        .check = "Its environment has the specified credentials, transport, timeouts, exclusions, "

@@ -448,6 +448,7 @@ std::vector<PropertyInfo> LifecycleInvariants() {
       {.name = "suspension-keeps-the-run",
        .level = Level::kInvariant,
        .risk = Risk::kForgotten,
+       .may_stop_sql = true,
        .definition = "Suspending a resource does not interrupt a running Apply.",
        .check = "No write removes the claim without an outcome (claim-or-record). Each pass that "
                 "meets no fault or pause retains it while the Job runs, renews the Lease and "

@@ -28,7 +28,7 @@ std::optional<Poll> ExpectedPoll(const PassContext& context) {
   if (const std::optional<DocumentedWait> wait = DocumentedWaitOf(context)) {
     const int64_t poll_ms = timing.*wait->poll_ms;
     const int64_t left_ms = wait->left_ms.value_or(poll_ms);
-    if (left_ms <= 0) return std::nullopt;  // That violates waits-match-their-limits.
+    if (left_ms <= 0) return std::nullopt;  // waits.cc reports that.
     return Poll{wait->subject, std::min(poll_ms, left_ms), wait->may_sleep ? left_ms : poll_ms};
   }
   if (!has_job && !WaitsForALeaseOrExecutor(context)) return std::nullopt;
@@ -60,7 +60,8 @@ std::vector<PropertyInfo> PollConventions() {
   return {
       {.name = "polls-follow-the-timing",
        .level = Level::kConvention,
-       .definition = "Each wait is polled at the interval that the lifecycle's `Timing` gives it.",
+       .definition = "Each wait is polled at the interval that the lifecycle's `Timing` gives it, "
+                     "and lasts no longer than its limit there.",
        .check = "For each fault-free pass that only waits or has created a Job.",
        .after_pass = {PollFollowsTheTiming}},
   };

@@ -47,6 +47,16 @@ bool ClaimedJobDrifted(const PassContext& context) {
           BuildsDifferentJob(*context.process().configuration, *job));
 }
 
+// Whether the pass stores only what it stores without any fault, so that it has concluded nothing
+// from its failed read.
+bool WritesAsWithoutFaults(const PassContext& context) {
+  if (context.trace.resumed) return false;
+  const PassRecord plain = context.trace.runner->Record(context.begin(), context.trace.id);
+  return std::ranges::all_of(context.record.writes, [&](const SentWrite& write) {
+    return !write.stored || std::ranges::count(plain.writes, write.after, &SentWrite::after) > 0;
+  });
+}
+
 void FailedReadProvesNothing(const PassContext& context, Findings& findings) {
   if (context.trace.cached) {
     const std::optional<size_t> wrong = context.trace.cached_wrongly_at;
@@ -70,8 +80,8 @@ void FailedReadProvesNothing(const PassContext& context, Findings& findings) {
        JobWasChanged(*context.trace.start, context.trace.resource, *context.start.claim));
   const bool lacks_evidence = context.trace.evidence_read_failed && !unread;
   const bool lapses = accounts && !lacks_evidence && !verdicts.Has(Verdict::kRelease);
-  const bool holds =
-      !context.result.status.ok() || !context.trace.wrote_after_failed_read || lapses;
+  const bool holds = !context.result.status.ok() || !context.trace.wrote_after_failed_read ||
+                     lapses || WritesAsWithoutFaults(context);
   findings.Blaming(context.trace.read_failed_at).Expect(holds, [&] {
     return absl::StrCat(context.Name(), ": ignored a failed read and continued to write");
   });
@@ -86,7 +96,8 @@ std::vector<PropertyInfo> ReadInvariants() {
        .risk = Risk::kMisreported,
        .definition = "A pass draws no conclusion from a failed read, and reads decisive objects "
                      "directly instead of from a cache.",
-       .check = "After a failed read, the pass returns an error or stores only a Lease renewal. "
+       .check = "After a failed read, the pass returns an error, or stores only a Lease renewal "
+                "and what it stores without the failure. "
                 "It may also record an outcome that does not depend on that read, without "
                 "releasing the Lease. A deleted migration may take the Lease again while it waits "
                 "for its Apply. Only the census and candidate lists may be cached.",

@@ -428,6 +428,7 @@ std::vector<PropertyInfo> RotationInvariants() {
       {.name = "rotation-forgets-nothing",
        .level = Level::kInvariant,
        .risk = Risk::kForgotten,
+       .may_stop_sql = true,
        .definition = "The write that rotates an execution binding records everything left from "
                      "the old one.",
        .check = "A schema's retirement record names the old plan and Job for one epoch, and a "

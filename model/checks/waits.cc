@@ -15,14 +15,26 @@ namespace {
 void ExpectWaitContinues(const PassContext& context, const DocumentedWait& wait,
                          Findings& findings) {
   const int64_t left_ms = wait.left_ms.value_or(kPollMaxMs);
-  findings.Expect(left_ms > 0, [&] {
-    return absl::StrCat(context.Name(), ": still waits for ", wait.subject, " ", -left_ms,
-                        " ms after the limit");
-  });
+  if (wait.is_configured) {
+    findings.Expect(left_ms > 0, [&] {
+      return absl::StrCat(context.Name(), ": still waits for ", wait.subject, " ", -left_ms,
+                          " ms after the limit");
+    });
+  } else {
+    // A longer wait of the manager's own does no harm. One without an end violates recovery-ends.
+    findings.For("polls-follow-the-timing").Pin(left_ms > 0, [&] {
+      return Deviation{
+          .subject = absl::StrCat("the wait for ", wait.subject),
+          .was = "ends at its limit",
+          .now = "lasts longer",
+          .edit = "lifecycle/api/timing.h: change the limit there, and not where it is used"};
+    });
+  }
   // The simulator takes any requeue from a second to a minute for a poll.
   const int64_t delay_ms = context.result.requeue_after_ms.value();
   const bool is_hot = delay_ms < std::min(left_ms, kPollResolutionMs);
-  const bool oversleeps = delay_ms > (wait.may_sleep ? left_ms : 0) + kPollMaxMs;
+  const bool oversleeps =
+      wait.is_configured && delay_ms > (wait.may_sleep ? left_ms : 0) + kPollMaxMs;
   findings.Expect(!is_hot && !oversleeps, [&] {
     return absl::StrCat(context.Name(), ": requeues after ", delay_ms, " ms while waiting for ",
                         wait.subject);
@@ -105,12 +117,13 @@ std::vector<PropertyInfo> WaitInvariants() {
       {.name = "waits-match-their-limits",
        .level = Level::kInvariant,
        .risk = Risk::kMistimed,
-       .definition = "Each wait ends at its limit, and is polled at most once a second.",
-       .check = "A fault-free pass that only waits has not passed its limit and does not sleep "
-                "beyond it. The same holds for the last poll that the clock skips, and the next "
-                "poll does not give up early. A limit comes from the lifecycle's `Timing`, but a "
-                "wait for a request or an executor lasts at least as long as the simulator lets "
-                "these live.",
+       .definition = "No wait ends before its limit, or is polled more than once a second. A wait "
+                     "whose length the user has configured does not last longer either.",
+       .check =
+           "At each fault-free pass that waits or ends a wait, at the last poll that the clock "
+           "skips, and at the next one. A limit comes from the lifecycle's `Timing`, but a "
+           "wait for a request or an executor lasts at least as long as the simulator lets "
+           "these live.",
        .at_step = {SkippedPollsKeepTheLimit},
        .after_pass = {WaitEndsAtItsLimit}},
   };

@@ -282,18 +282,47 @@ bool IsInRecord(sim::Handle object, const api::FieldPath& path) {
   return !is_own_config_map;
 }
 
-// Whether `object` has a value at `path`.
-bool HasValueAt(const google::protobuf::Message& object, const api::FieldPath& path) {
+// Returns the message of `object` that has the field at `path`.
+const google::protobuf::Message& ParentAt(const google::protobuf::Message& object,
+                                          const api::FieldPath& path) {
   const google::protobuf::Message* parent = &object;
   for (size_t at = 0; at + 1 < path.fields.size(); ++at)
     parent = &parent->GetReflection()->GetMessage(*parent, path.fields[at]);
+  return *parent;
+}
+
+// Whether `object` has a value at `path`.
+bool HasValueAt(const google::protobuf::Message& object, const api::FieldPath& path) {
+  const google::protobuf::Message& parent = ParentAt(object, path);
   const api::Field& field = api::FieldOf(path.fields.back());
-  return path.map_key ? api::FindEntry(*parent, field, *path.map_key) != nullptr
-                      : api::IsPresent(*parent, field);
+  return path.map_key ? api::FindEntry(parent, field, *path.map_key) != nullptr
+                      : api::IsPresent(parent, field);
+}
+
+// Returns the value of the integer field at `path`.
+int64_t NumberAt(const google::protobuf::Message& object, const api::FieldPath& path) {
+  const google::protobuf::Message& parent = ParentAt(object, path);
+  const google::protobuf::FieldDescriptor* field = path.fields.back();
+  return field->cpp_type() == field->CPPTYPE_INT32
+             ? parent.GetReflection()->GetInt32(parent, field)
+             : parent.GetReflection()->GetInt64(parent, field);
+}
+
+// Whether the write raises a counter: an integer that is no time, duration, generation or version.
+bool RaisesCounter(const SentWrite& write, const api::FieldPath& path) {
+  const google::protobuf::FieldDescriptor& field = *path.fields.back();
+  const bool is_integer =
+      field.cpp_type() == field.CPPTYPE_INT32 || field.cpp_type() == field.CPPTYPE_INT64;
+  if (!is_integer || field.is_repeated() || write.after == nullptr) return false;
+  for (const char* suffix : {"_ms", "_seconds", "generation", "version"}) {
+    if (absl::EndsWith(field.name(), suffix)) return false;
+  }
+  return NumberAt(*write.after->message, path) > NumberAt(*write.before->message, path);
 }
 
 // Whether the write's change at `path`, which is none of its fields, damages a record. Adding a
-// field to a record does not, but adding a whole record or a part of a spec does.
+// field to a record or raising a counter in it does not, but adding a whole record or a part of a
+// spec does.
 bool DamagesRecord(const SentWrite& write, const api::FieldPath& path) {
   if (write.before == nullptr) return false;
   // A label or annotation may be a user's. Only a write of its own may remove one.
@@ -303,7 +332,8 @@ bool DamagesRecord(const SentWrite& write, const api::FieldPath& path) {
   if (!IsInRecord(write.before, path)) return false;
   const bool is_whole_record = ViewOf(write.before).key != nullptr &&
                                std::ranges::count(kStatusRecords, path.ToString()) > 0;
-  return is_whole_record || path.RootName() == "spec" || HasValueAt(*write.before->message, path);
+  if (is_whole_record || path.RootName() == "spec") return true;
+  return HasValueAt(*write.before->message, path) && !RaisesCounter(write, path);
 }
 
 void WriteIsWhole(const CheckContext& context, Findings& findings) {
@@ -361,12 +391,11 @@ std::vector<PropertyInfo> WriteInvariants() {
        .risk = Risk::kUnforeseen,
        .definition = "If a run with a crash or a failed request ends with the same outcome as the "
                      "runs without that fault, it leaves the same stored facts.",
-       .check =
-           "Each fault of a pass is followed to the end of the run and through one refresh, so "
-           "a write that the refresh repeats is only delayed. Every scenario checks the passes "
-           "with a declared or undeclared write. One with `compare_ends`, or that the command "
-           "names, checks all kinds of passes. A replay checks its own faults. The verdict "
-           "counts the runs that cannot be compared."},
+       .check = "In every scenario, each fault of each kind of pass is followed to the end of the "
+                "run. The runs are compared wherever they come to rest. A write that the next "
+                "refresh repeats before another Apply is only delayed. A crash after a create is "
+                "also followed by a restart that takes a minute. A replay checks its own faults. "
+                "The verdict counts the runs that cannot be compared."},
   };
 }
 

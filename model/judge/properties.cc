@@ -75,7 +75,9 @@ absl::string_view PropertyKindName(PropertyKind kind) {
   return "";
 }
 
-absl::string_view RiskText(Risk risk) {
+namespace {
+
+absl::string_view TextOfRisk(Risk risk) {
   switch (risk) {
     case Risk::kSqlTwice:
       return "the same SQL may run twice";
@@ -84,11 +86,13 @@ absl::string_view RiskText(Risk risk) {
     case Risk::kUnauthorized:
       return "unauthorized SQL may run";
     case Risk::kHalfApplied:
-      return "a change may be left half applied";
+      return "running SQL may be stopped, and leave a change half applied";
     case Risk::kForgotten:
       return "an Apply's outcome may be lost";
     case Risk::kMisreported:
       return "the status may misreport an Apply";
+    case Risk::kWrongValue:
+      return "a recovery or a user may act on a wrong value";
     case Risk::kStuck:
       return "a resource or its realm may be stuck forever";
     case Risk::kNoPause:
@@ -101,6 +105,13 @@ absl::string_view RiskText(Risk risk) {
       return "";
   }
   return "";
+}
+
+}  // namespace
+
+std::string RiskText(const PropertyInfo& info) {
+  return absl::StrCat(info.may_stop_sql ? "running SQL may be stopped, or " : "",
+                      TextOfRisk(info.risk));
 }
 
 std::string Deviation::Encode() const {

@@ -41,6 +41,7 @@ enum class Risk : uint8_t {
   kHalfApplied,
   kForgotten,
   kMisreported,
+  kWrongValue,
   kStuck,
   kNoPause,
   kMistimed,
@@ -65,6 +66,7 @@ struct PropertyInfo {
   Level level;
   PropertyKind kind = PropertyKind::kStep;
   Risk risk = Risk::kNone;
+  bool may_stop_sql = false;     // A violation may also stop running SQL.
   absl::string_view definition;  // Reports print it without context.
   absl::string_view check;       // When and how it is checked.
   absl::string_view test = {};   // kTest only: the test file and test names, space-separated.
@@ -102,7 +104,8 @@ inline constexpr char kEditedStatesFollowTheRules[] = "edited-states-follow-the-
 
 absl::string_view LevelName(Level level);
 absl::string_view PropertyKindName(PropertyKind kind);
-absl::string_view RiskText(Risk risk);
+// Says what a violation of the property may lead to.
+std::string RiskText(const PropertyInfo& info);
 
 // How the code departs from a convention.
 struct Deviation {

@@ -417,8 +417,20 @@ class Gatherer {
       const std::string& name = scenarios_[seen_[member].scenario]->scenario();
       if (cause.seen_in().empty() || *cause.seen_in().rbegin() != name) cause.add_seen_in(name);
     }
-    for (const std::string& property : others) cause.add_also_violates(property);
+    for (const std::string& property : others) {
+      cause.add_also_violates(property);
+      if (model::LevelOf(model::PropertyNamed(property)) != model::Level::kGuarantee) continue;
+      CauseReport::OtherHarm& harm = *cause.add_other_harms();
+      harm.set_property(property);
+      harm.set_schedule(Of(SimplestOf(property, members)).schedule());
+    }
     return cause;
+  }
+
+  // Requires that one of `members` violates `property`.
+  size_t SimplestOf(const std::string& property, std::vector<size_t> members) const {
+    std::erase_if(members, [&](size_t at) { return Of(at).property() != property; });
+    return *absl::c_min_element(members, [&](size_t a, size_t b) { return Rank(a) < Rank(b); });
   }
 
   const std::vector<ScenarioReport*> scenarios_;
@@ -481,7 +493,7 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
   *cause.mutable_timeline() = timeline;
   AssignRoles(property, *cause.mutable_timeline());
   if (info.level != model::Level::kGuarantee) {
-    cause.set_risk(std::string(model::RiskText(info.risk)));
+    cause.set_risk(model::RiskText(info));
     return cause;
   }
   for (const model::guarantees::Guarantee& guarantee : model::guarantees::Guarantees()) {

@@ -53,6 +53,18 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
 }
 
+TEST(CausesTest, EachGuaranteeOfACauseKeepsASchedule) {
+  GateReport report;
+  ScenarioReport& scenario = *report.add_scenarios();
+  for (const char* property : {"status-is-true", "sql-runs-once", "no-spin"})
+    AddViolation(property, "a.cc:5", 0, scenario).set_schedule(property);
+  GatherCauses(report);
+  ASSERT_EQ(report.causes_size(), 1);
+  EXPECT_EQ(report.causes(0).schedule(), "sql-runs-once");
+  ASSERT_EQ(report.causes(0).other_harms_size(), 1) << "no-spin is an invariant";
+  EXPECT_EQ(report.causes(0).other_harms(0).schedule(), "status-is-true");
+}
+
 TEST(CausesTest, AHangLeadsAndNamesTheRuleThatKeepsWaiting) {
   GateReport report;
   ScenarioReport& scenario = *report.add_scenarios();

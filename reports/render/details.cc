@@ -116,6 +116,8 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
   add(cause.id().empty() ? "also fails" : "elsewhere",
       absl::StrJoin(cause.also_violates(), cause.id().empty() ? ", " : "; "));
+  for (const CauseReport::OtherHarm& harm : cause.other_harms())
+    add("also saved", harm.schedule_file(), /*is_command=*/true);
   add("id", cause.id());
   if (!cause.rules_file().empty()) {
     const bool is_bug = cause.severity() == CauseReport::error;  // --accept leaves warnings.

@@ -104,7 +104,7 @@ void DefineProperties(std::vector<DefinedName>& names) {
                                {"kind", model::PropertyKindName(info.kind)},
                                {"check", info.check},
                                {"depends on", absl::StrJoin(AssumptionsOf(property), ", ")},
-                               {"risk", model::RiskText(info.risk)}}),
+                               {"risk", model::RiskText(info)}}),
          .page = kPropertiesPage.path,
          .topic = topic});
   }

@@ -21,7 +21,9 @@ void CheckJobMetadata(const ResourceView& owner, const api::Configuration& manag
                       const api::Job& job, Fields& fields) {
   const api::ActiveOperation& claim = *owner.claim;
   const std::string type = absl::AsciiStrToLower(claim.type());
-  const std::string prefix = absl::StrCat("ptah-", type, "-", owner.meta->name(), "-");
+  // A hyphen and 16 digits follow, and the name must fit into a label.
+  const std::string prefix =
+      absl::StrCat("ptah-", type, "-", owner.meta->name()).substr(0, kLabelLengthMax - 17) + "-";
   const api::ObjectMeta& meta = job.metadata();
   fields.Pin("the prefix of a Job's name", meta.name().substr(0, meta.name().rfind('-') + 1),
              prefix);

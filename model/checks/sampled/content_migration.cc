@@ -161,10 +161,13 @@ class MigrationWrite {
     if (!report.modified_versions().empty()) return BlockedBy(api::reason::kHistoryModified);
     if (!report.out_of_order_versions().empty()) return BlockedBy(api::reason::kHistoryOutOfOrder);
     const bool settles =
-        report.pending().empty() && !ExecutorMayWrite() &&
+        report.pending().empty() &&
         was_.unresolved_run().target_identity_digest() == frame.target_identity_digest();
     if (was_.has_unresolved_run() && !settles) return BlockedBy(api::reason::kApplyOutcomeUnknown);
     if (!report.missing_versions().empty()) return BlockedBy(api::reason::kHistoryAhead);
+    // This obstacle ends by itself, so it is shown last.
+    if (was_.has_unresolved_run() && ExecutorMayWrite())
+      return BlockedBy(api::reason::kApplyOutcomeUnknown);
     PhaseIs(report.pending().empty() ? api::phase::kInSync : api::phase::kPlanning);
   }
 

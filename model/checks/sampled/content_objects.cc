@@ -148,7 +148,7 @@ void CheckOwnership(const CheckContext& context, const api::ObjectMeta& meta, Fi
   const ResourceView resource = context.Resource();
   fields.Entry(meta.labels(),
                resource.schema != nullptr ? api::label::kSchema : api::label::kMigration,
-               resource.meta->name());
+               resource.meta->name().substr(0, kLabelLengthMax));
   fields.Expect("ownerReferences", meta.owner_references_size() == 1);
   for (const api::OwnerReference& owner : meta.owner_references()) {
     fields.Expect("ownerReferences", owner.controller() && owner.block_owner_deletion() &&

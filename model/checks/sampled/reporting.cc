@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/patch.h"
 #include "model/catalog/objects.h"
 #include "model/checks/sampled/rerun.h"
 
@@ -98,6 +99,23 @@ bool OnlyReportsIt(const Rerun& original, const Rerun& rerun, size_t at) {
   return !writes_on && (!rerun.result.status.ok() || requeues);
 }
 
+// Whether the pass sends the same writes and has the same result, although the read `at` fails. A
+// read that matters differs in another kind of pass: the one in which it finds something.
+bool IsOptionalRead(const Rerun& original, const Rerun& rerun, size_t at) {
+  const auto writes_of = [](const Rerun& one) {
+    std::vector<Request> writes = one.requests;
+    std::erase_if(writes, [](const Request& request) { return !request.write; });
+    return writes;
+  };
+  const auto is_same = [](const Request& one, const Request& other) {
+    if (one.stored == nullptr || other.stored == nullptr) return one.stored == other.stored;
+    return one.kind == other.kind && api::Equal(*one.stored, *other.stored);
+  };
+  return !rerun.requests[at].write && rerun.result.status.ok() &&
+         rerun.result.requeue_after_ms == original.result.requeue_after_ms &&
+         std::ranges::equal(writes_of(original), writes_of(rerun), is_same);
+}
+
 // All other Events are Warnings.
 constexpr absl::string_view kNormalEvents[] = {api::event::kOperationStarted};
 
@@ -123,10 +141,12 @@ Fields IgnoredErrors(const OriginalPass& pass) {
     const std::string timeout = absl::StrCat("a timeout of the ", api::KindName(failed.kind),
                                              failed.write ? " write" : " read", " at ",
                                              failed.site.file, ":", failed.site.line);
-    if (OnlyReportsIt(original, rerun, at)) {
+    const bool is_optional = IsOptionalRead(original, rerun, at);
+    if (is_optional || OnlyReportsIt(original, rerun, at)) {
       found.Add({.subject = "the reaction to " + timeout,
                  .was = "the pass returns the error at once",
-                 .now = "the pass reports the error in another way, or later",
+                 .now = is_optional ? "the pass goes on as if the read had succeeded"
+                                    : "the pass reports the error in another way, or later",
                  .edit = "model/checks/sampled/reporting.cc: MayContinue"});
     } else {
       found.Expect(timeout, false);

@@ -209,7 +209,8 @@ std::vector<PropertyInfo> SampledProperties() {
       {.name = "writes-match-their-sources",
        .level = Level::kInvariant,
        .kind = PropertyKind::kComparison,
-       .risk = Risk::kMisreported,
+       .risk = Risk::kWrongValue,
+       .may_stop_sql = true,
        .definition = "Each written field has the value that docs/lifecycle/objects.md derives "
                      "from the spec, the claim, the frame or the clock, unless a CRD is outdated "
                      "or the clock advanced while the pass was paused.",
@@ -269,7 +270,8 @@ std::vector<PropertyInfo> SampledProperties() {
        .risk = Risk::kUnforeseen,
        .definition = "After a request times out, the pass writes nothing more and reports the "
                      "error, unless the request was a cleanup, the renewal of a deleted "
-                     "migration, or a read that only looks for a running Pod.",
+                     "migration, a read that only looks for a running Pod, or a read whose failure "
+                     "changes nothing.",
        .check = "One pass of each kind is rerun with each request failing in turn, cached reads "
                 "included. A deferred cleanup emits a Warning. A read may be retried at once. "
                 "Each Lease write also gets a 403, and a conflict with a new holder. No Job may "
