@@ -14,14 +14,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [quick, try-tests, other-tests]  # See .ci/run.
+        part: [new-files, quick, try-tests, other-tests]  # See .ci/run.
     runs-on: ubuntu-latest
     container:
       image: debian:12
       options: --privileged --init  # The tests create namespaces, and trace and orphan processes.
     timeout-minutes: 90
     steps:
-      - run: apt-get update && apt-get install --yes git ca-certificates
+      - run: apt-get update && apt-get install --yes git ca-certificates python3
       - uses: actions/checkout@v4
       - run: .ci/run ${{ matrix.part }}
   search:

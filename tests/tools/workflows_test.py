@@ -134,9 +134,10 @@ class TestGateWorkflow:
 class TestPresubmit:
     """Runs .ci/run in a tree whose commands only record their arguments."""
 
-    def run(self, tree, *part, test_script=""):
+    def run(self, tree, *part, test_script="", lint_script=""):
         """Returns the CompletedProcess and the commands."""
-        for name, script in (("stopgap", ""), ("tools/test", test_script)):
+        for name, script in (("stopgap", ""), ("tools/test", test_script),
+                             ("tools/lint/new_files.py", lint_script)):
             (tree / name).parent.mkdir(exist_ok=True)
             (tree / name).write_text(f'#!/bin/bash\necho {name} "$@" >>commands\n{script}')
             (tree / name).chmod(0o755)
@@ -166,7 +167,8 @@ class TestPresubmit:
         assert set(select_tests.AREAS) - set(remaining.split()) == {"try"}
 
     def test_the_part_of_try_leaves_out_only_the_gate(self, directory):
-        command, = self.run(directory, "try")[1]
+        command, linter = self.run(directory, "try")[1]
+        assert linter == "tools/lint/new_files.py"
         assert command.startswith("tools/test --full ")
         assert set(select_tests.AREAS) - set(command.split()) == {"gate"}
 
@@ -175,14 +177,19 @@ class TestPresubmit:
         run, _ = self.run(directory, test_script=script)
         _, *slowest, total = run.stdout.splitlines()
         assert (len(slowest), slowest[0].split()) == (10, ["25", "s", "t12"])
-        assert (run.returncode, total) == (0, "50 passed, 0 failed, 24 skipped")
+        assert (run.returncode, total) == (0, "51 passed, 0 failed, 24 skipped")
 
     @pytest.mark.parametrize("script", [
         pytest.param("exit 2", id="set-up"),
         pytest.param(r'echo -e "t\t1\t0\t1\t0" >>$STOPGAP_TEST_RESULTS; exit 1', id="counted")])
     def test_each_failure_counts_once_and_stops_nothing(self, directory, script):
         run, _ = self.run(directory, test_script=script)
-        assert (run.returncode, run.stdout.splitlines()[-1]) == (1, "2 passed, 2 failed")
+        assert (run.returncode, run.stdout.splitlines()[-1]) == (1, "3 passed, 2 failed")
+
+    @pytest.mark.parametrize("part", [(), ("gate",), ("try",), ("new-files",)], ids=str)
+    def test_a_finding_in_a_new_file_fails(self, directory, part):
+        assert self.run(directory, *part)[0].returncode == 0
+        assert self.run(directory, *part, lint_script="exit 1")[0].returncode == 1
 
     def test_an_unknown_part_runs_nothing(self, directory):
         run, commands = self.run(directory, "gates")

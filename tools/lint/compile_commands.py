@@ -4,11 +4,12 @@
     tools/lint/compile_commands.py
 
 Run it again after adding a source file or editing a proto. It builds only the generated files.
-Exit code 2 means that Bazel failed.
+STOPGAP_CONFIG selects the build, as for ./stopgap. Exit code 2 means that Bazel failed.
 """
 
 import collections
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -22,7 +23,8 @@ Unit = collections.namedtuple("Unit", "file sources options")
 
 
 def bazel(command, *arguments):
-    run = subprocess.run(["tools/bazel", command, *arguments], cwd=TREE,
+    configs = [f"--config={name}" for name in os.environ.get("STOPGAP_CONFIG", "").split()]
+    run = subprocess.run(["tools/bazel", command, *configs, *arguments], cwd=TREE,
                          text=True, capture_output=True, check=False)
     if run.returncode != 0:
         sys.stderr.write(run.stderr)
@@ -62,7 +64,8 @@ def units_of(actions, outputs):
 
 def units():
     """Builds the generated files, and returns every Unit of the tree."""
-    subprocess.run([TREE / "tools/install", "full-test"], check=True)
+    if subprocess.run([TREE / "tools/install"], check=False).returncode != 0:
+        sys.exit(2)
     targets = "//... + //cli/fuzz:readers"  # The wildcard omits a target with the tag `manual`.
     graph = json.loads(bazel("aquery", "--output=jsonproto", "--include_artifacts=false",
                              f"mnemonic(CppCompile, {targets})"))

@@ -1,4 +1,4 @@
-// Pins the Staticcheck of `tools/nightly staticcheck`, apart from the modules that it checks.
+// Pins Staticcheck, apart from the modules that it checks.
 module stopgap.dev/staticcheck
 
 go 1.26.0

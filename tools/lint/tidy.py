@@ -16,6 +16,7 @@ import sys
 import compile_commands
 
 TREE = compile_commands.TREE
+COMMAND = ("clang-tidy-22", "--quiet", f"--config-file={TREE}/.clang-tidy")
 
 
 def selects(path, source):
@@ -29,7 +30,7 @@ def selects(path, source):
 def findings_in(unit):
     """Returns clang-tidy's output if it fails. A whole unit costs little more than one source."""
     run = subprocess.run(
-        ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", unit.file, "--", *unit.options],
+        [*COMMAND, unit.file, "--", *unit.options],
         cwd=TREE, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     return f"{run.stdout}clang-tidy failed on {unit.file}\n" if run.returncode != 0 else ""
 
