@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import re
 import shutil
 import subprocess
 from unittest import mock
@@ -64,6 +65,12 @@ class TestCatalogue:
         assert len(properties) > 70
         assert [name for name in properties if name not in named] == []
 
+    def test_the_cases_of_a_property_are_read_whole(self):
+        tests = mutants.tests_of_properties()
+        assert "one-job-per-claim" not in tests
+        assert tests["names-never-repeat"][0] == "JobNameTest.ChangesWhenAnyOneOfItsInputsDoes"
+        assert all(re.fullmatch(r"\w+Test\.\w+", case) for one in tests.values() for case in one)
+
 
 class TestEntry:
     @pytest.fixture(autouse=True)
@@ -100,6 +107,17 @@ class TestEntry:
         (directory / "scenarios/regressions/b.schedule").touch()
         assert self.problems(directory, text) == []
 
+    def test_tests_can_fail_only_a_property_that_they_check(self, directory):
+        text = ENTRY.format(name="a", old="once").replace('scenarios = ["one-*', 'tests = ["//a:b')
+        (directory / "model/checks").mkdir(parents=True)
+        (directory / "model/checks/a.cc").write_text(
+            '{.name = "one-job-per-claim", .in_state = {A}},\n'
+            '{.name = "tested", .test = "a_test.cc ATest.B"}')
+        problem, = self.problems(directory, text)
+        assert problem.startswith("a: no unit test checks one-job-per-claim")
+        assert self.problems(directory, text.replace("one-job-per-claim", "tested")) == []
+        assert self.problems(directory, re.sub("fails = .*", "", text)) == []
+
     def test_rejects_a_name_that_cannot_be_kept(self, directory):
         for name in (mutants.CONTROL, "../a"):
             assert len(self.problems(directory, ENTRY.format(name=name, old="once"))) == 1
@@ -135,17 +153,24 @@ class TestVerdict:
             return mutants.try_all({mutants.GATE: variants, "//a:test": variants},
                                    [{"name": "m", "fails": ["a", "b"], **checks}], jobs=1)
 
-    def by_test(self, directory, script):
+    def by_test(self, directory, script, fails=()):
         program = directory / "a_test"
         program.write_text(f"#!/bin/sh\n{script}\n")
         program.chmod(0o755)
-        return self.exit_code(program, tests=["//a:test"])
+        return self.exit_code(program, tests=["//a:test"], fails=fails)
 
     def test_a_failed_test_is_a_catch(self, directory):
         assert self.by_test(directory, "exit $STOPGAP_MUTANT") == self.CAUGHT
 
     def test_a_passed_test_is_no_catch(self, directory):
         assert self.by_test(directory, "exit 0") == self.MISSED
+
+    def test_only_its_own_cases_can_fail_a_property(self, directory, monkeypatch):
+        monkeypatch.setattr(mutants, "tests_of_properties", lambda: {"a": ["T.A"], "b": ["T.B"]})
+        only_a_fails = "case T.A in $GTEST_FILTER) exit $STOPGAP_MUTANT; esac"
+        for fails, code in (([], self.CAUGHT), (["a"], self.CAUGHT), (["b"], self.MISSED),
+                            (["a", "b"], self.MISSED)):
+            assert self.by_test(directory, only_a_fails, fails) == code, fails
 
     def test_a_time_out_is_no_catch(self, directory, monkeypatch):
         monkeypatch.setattr(mutants, "PROCESS_SECONDS_MAX", 0.1)

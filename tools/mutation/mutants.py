@@ -8,7 +8,10 @@ is no catch. As a control, each run that caught a mutant must pass, as far as it
 
 Each edit of an entry replaces the text `old`, which must occur once in `file`, with `new`. `fails`
 lists the properties that its `scenarios` must violate. Instead of those, `schedules` may name files
-scenarios/regressions/NAME.schedule, or `tests` Bazel targets. `design` is passed to the gate.
+scenarios/regressions/NAME.schedule. `design` is passed to the gate.
+
+An entry may instead name Bazel targets in `tests`, and then needs no `fails`. It may list there
+only properties that unit tests check, and one of each property's own tests must fail.
 
 The tree is not changed. During a run, do not edit it or use Bazel in it.
 
@@ -20,6 +23,7 @@ import argparse
 import collections
 import concurrent.futures
 import fnmatch
+import functools
 import itertools
 import json
 import os
@@ -60,7 +64,8 @@ CONTROL = "none"
 # A program, and the number of the mutant to switch on in it, or 0.
 Variant = collections.namedtuple("Variant", "program number")
 # One of an entry's scenarios, schedules or tests. `place` says which, and `design` may be empty.
-Check = collections.namedtuple("Check", "place name design")
+# A test with a `property` runs only the cases that check it.
+Check = collections.namedtuple("Check", "place name design property")
 # The violated properties or failed test of a check, the other reasons why it did not pass, and the
 # number of states or random cases that it used.
 Outcome = collections.namedtuple("Outcome", "failed problems effort")
@@ -88,9 +93,10 @@ def read_entries(path=ENTRIES, root=ROOT, *, needs_checks=True):
     for entry in entries:
         name = entry.get("name", "?")
         places = [place for place in PLACES if place in entry]
-        if not needs_checks:
+        if not needs_checks or "tests" in entry:
             entry.setdefault("fails", [])
-        has_checks = len(places) == 1 and entry[places[0]] and entry.get("fails")
+        has_checks = (len(places) == 1 and entry[places[0]]
+                      and (entry.get("fails") or "tests" in entry))
         if set(entry) - {*PLACES, "design"} != KEYS or (needs_checks and not has_checks):
             problems.append(f"{name}: needs {', '.join(sorted(KEYS))} and one of {PLACES}")
             continue
@@ -99,6 +105,10 @@ def read_entries(path=ENTRIES, root=ROOT, *, needs_checks=True):
         if name in names:
             problems.append(f"{name}: duplicate name")
         names.add(name)
+        for one in entry["fails"] if "tests" in entry else ():
+            if one not in tests_of_properties(root):
+                problems.append(f"{name}: no unit test checks {one}; remove it from `fails`, or "
+                                "name `scenarios` that violate it instead of `tests`")
         for edit in entry["edit"]:
             if set(edit) != EDIT_KEYS:
                 # Usually the next entry lacks its [[mutant]] header.
@@ -124,6 +134,17 @@ def property_levels(root=ROOT):
     paths = (str(path.relative_to(root)) for path in root.glob("model/**/*.cc"))
     properties = runpy.run_path(ROOT / "tools/lint/vocabulary.py")["properties"]
     return properties(lambda path: (root / path).read_text(encoding="utf-8"), paths)
+
+
+@functools.cache
+def tests_of_properties(root: pathlib.Path = ROOT) -> dict[str, list[str]]:
+    """Returns the cases, as Suite.Name, of each property that unit tests check."""
+    declared = re.compile(r'\.name = "([a-z-]+)",(?:(?!\.name = ).)*?\.test = ((?:"[^"]*"\s*)+)',
+                          re.DOTALL)
+    # The first word is the tests' file.
+    return {name: "".join(re.findall(r'"([^"]*)"', literals)).split()[1:]
+            for path in root.glob("model/checks/*.cc")
+            for name, literals in declared.findall(path.read_text(encoding="utf-8"))}
 
 
 def log(message):
@@ -231,17 +252,19 @@ def run_check(variant, check, effort, stop_at=None):
             return search(variant, check, effort, stop_at)
         if check.place == "schedules":
             return replay(variant, check)
-        code = run_variant(variant, [], GTEST_FAIL_FAST="1",
+        cases = tests_of_properties()[check.property] if check.property else ["*"]
+        code = run_variant(variant, [], GTEST_FAIL_FAST="1", GTEST_FILTER=":".join(cases),
                            RC_PARAMS=f"seed={RANDOM_SEED} max_success={effort}")
-        return Outcome({check.name} if code else set(), set(), effort)
+        return Outcome({check.property or check.name} if code else set(), set(), effort)
     except subprocess.TimeoutExpired:
         # A busy machine can cause a time-out without any bug.
         return Outcome(set(), {"timed out"}, 0)
 
 
 def checks_of(entry):
-    return [Check(place, name, entry.get("design", ""))
-            for place in PLACES for name in entry.get(place, [])]
+    properties = entry["fails"] if "tests" in entry else []
+    return [Check(place, name, entry.get("design", ""), one)
+            for place in PLACES for name in entry.get(place, []) for one in properties or [""]]
 
 
 def target_of(check):
@@ -257,7 +280,7 @@ def try_mutant(variants, entry):
     if any(entry["name"] not in variants[target_of(check)] for check in checks):
         return None, "does not build", []
     failed, problems, runs = set(), set(), []
-    missing = entry["fails"]
+    missing = entry["fails"] or ["a test"]
     for effort, check in itertools.product(EFFORTS[checks[0].place], checks):
         # A search that stopped at one property is repeated for the next.
         while missing:
@@ -268,7 +291,7 @@ def try_mutant(variants, entry):
             if outcome.failed:
                 runs.append((check, outcome.effort))
             missing = [one for one in missing if one not in failed]
-            if not missing or (failed and "tests" in entry):
+            if not missing or (failed and not entry["fails"]):
                 return True, " ".join(sorted(failed)), runs
             if stop_at in missing:
                 break
