@@ -86,7 +86,7 @@ def assert_replays(program, directory):
 
 
 def check_case(program, case, directory, *flags):
-    """Checks the verdict and its cause. Returns the id and title of each bug and warning."""
+    """Checks the verdict and its cause."""
     output, result = run_case(program, case, directory, *flags)
     assert re.search(case.output, output)
     if case.finding:
@@ -98,8 +98,6 @@ def check_case(program, case, directory, *flags):
         assert bug["id"] == (case.id or bug["id"]), "accepted bugs would fail again"
         if case.replays:
             assert_replays(program, directory)
-    findings = result.get("causes", []) + result.get("warnings", [])
-    return [(one["id"], one["title"]) for one in findings]
 
 
 @pytest.fixture
@@ -198,11 +196,3 @@ def test_case_with_the_other_form_of_pods(try_program, case, reports):
 def test_case_with_random_names(try_program, case, reports, monkeypatch, pytestconfig):
     monkeypatch.setenv("RENAME", pytestconfig.getoption("seed"))
     run_case(try_program, renamed(narrowed(case), reports), reports)
-
-
-@pytest.mark.nightly(stage="cuts")
-@each_case
-def test_cutting_runs_changes_no_finding(try_program, case, reports):
-    with_cuts = check_case(try_program, narrowed(case), reports)
-    whole = dataclasses.replace(narrowed(case), output="")  # Its report names no shortcuts.
-    assert check_case(try_program, whole, reports, "--whole-runs") == with_cuts

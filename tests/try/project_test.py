@@ -654,9 +654,9 @@ class TestWorkloads:
         project.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"
                        "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
         assert re.search(
-            r"(?s)a: plan: .*b: plan: .*stopgap: plan: \d+ runs \(\d+ shared\), about "
+            r"(?s)a: plan: .*b: plan: .*stopgap: plan: \d+ runs, about "
             r".*a: found: .*BUG 1", project.stopgap(1, "try", "--verbose"))
-        assert "shared), about" in project.stopgap(0, "check")
+        assert " runs, about" in project.stopgap(0, "check")
 
     def test_a_small_workload_leaves_its_share_of_the_runs_to_the_others(self, project):
         project.write({"stopgap.yaml": GOOD + "workloads: {a: {}, b: {faults: [lost-request]}}"})
@@ -920,7 +920,7 @@ class TestKustomize:
         line = real.read().splitlines().index("invariant:") + 2
         assert f"stopgap.yaml:{line}: invalid invariant" in real.stopgap(2, "try")
 
-    def test_a_workload_has_the_same_results_alone_and_with_shared_runs(self, real):
+    def test_a_workload_has_the_same_results_alone_and_with_another(self, real):
         real.init(KUBEBUILDER, "--", CONTROLLERS)
         real.edit("workloads:", "workloads:\n  create: {apply: [config/samples/task.yaml]}")
         flags = ["try", "--faults=crash,lost-request", "--workload=task", "--verbose"]
@@ -929,32 +929,11 @@ class TestKustomize:
                 [real.program, *flags, *more], cwd=real.root, env=real.environment, text=True,
                 check=False, capture_output=True)
             for more in (["--json=1.json"], ["--json=2.json", "--workload=create"])]
-        assert re.search(r"task: plan: \d+ runs \(\d+ shared\)", reports[1].stderr)
         alone, shared = ({one["name"]: one["status"]
                           for one in json.loads(real.read(name))["checks"]
                           if one["group"] != "create"} for name in ("1.json", "2.json"))
         assert "BUG 1" in reports[0].stdout
         assert alone == shared
-
-    def test_steps_that_apply_files_prevent_sharing_only_with_a_webhook(self, real):
-        real.init(KUBEBUILDER, "--", CONTROLLERS)
-        real.write({
-            "task.yaml": TASK,
-            "map.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: later}}",
-            "hook.yaml": yaml.safe_dump({
-                "apiVersion": "admissionregistration.k8s.io/v1",
-                "kind": "ValidatingWebhookConfiguration", "metadata": {"name": "later"},
-                "webhooks": [{"name": "later.example.com", "sideEffects": "None",
-                              "admissionReviewVersions": ["v1"],
-                              "clientConfig": {"service": {"namespace": "a", "name": "b"}}}]})})
-        project = yaml.safe_load(real.read())
-        project["apply"] = ["task.yaml"]
-        project["workloads"] = {name: {"steps": [{"apply": f"{name}.yaml"}]}
-                                for name in ("task", "map", "hook")}
-        real.write({"stopgap.yaml": yaml.safe_dump(project, sort_keys=False)})
-        output = real.stopgap(1, "try", "--faults=crash", "--verbose")
-        assert re.search(r"map: plan: \d+ runs \(\d+ shared\)", output)
-        assert re.search(r"hook: plan: \d+ runs, ", output)
 
 
 class TestVerifiedInit:

@@ -138,7 +138,6 @@ absl::StatusOr<std::unique_ptr<Trial>> Tester::Open(const config::Workload& work
   SearchOptions settings = SearchOptionsFor(workload.campaign);
   if (settings.shard.number == 1) settings.triggers = std::move(triggers);
   settings.pool.directory = installation->directory.name();
-  if (project_.workloads().size() > 1) settings.first_steps = &installation->first_steps;
   auto trial = std::make_unique<Trial>(workload, installation, std::move(settings));
   Session& session = trial->session;
   trial->reference.status =

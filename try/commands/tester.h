@@ -25,7 +25,6 @@ struct Installation {
   explicit Installation(const std::string& parent) : directory({parent}) {}
 
   const base::TempDirectory directory;  // For snapshots and logs.
-  FirstSteps first_steps;
 };
 
 // One workload in its sandboxes. It must not outlive its Tester.

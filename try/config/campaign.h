@@ -20,7 +20,7 @@ std::vector<std::string> CommandOf(const Campaign& campaign);
 // Returns the steps other than `expect`. The sandbox and the reports number these from 1.
 std::vector<Step> ChangesOf(const Campaign& campaign);
 
-// Returns whether no run is cut, and none skips idle polls.
+// Returns whether no run skips idle polls or predicts the results of SQL.
 inline bool HasWholeRuns(const Campaign& campaign) {
   return campaign.whole_runs() || campaign.thorough();
 }

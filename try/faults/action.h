@@ -61,9 +61,6 @@ struct FaultAction {
   // The action's runs in each round of the order. More turns go to the actions that have found more
   // of the bugs in docs/found.md. See try/search/order.h.
   uint32_t turns = 1;
-  // The action is over at the first convergence point after its trigger. If the state is then that
-  // of the reference run, the search can skip the remaining steps.
-  bool ends_at_convergence = false;
 
   // Traits for the oracles and for rules.
 

@@ -24,7 +24,6 @@ struct PlannerOptions {
   std::vector<std::string> faults = {};    // The setting `faults`; see IsSelected.
   bool can_run_twice = true;               // A second process can have its own ports.
   bool upgrade = false;                    // An old version of the controller is available.
-  bool cuts_runs = false;                  // See try/search/cut.h.
   // The application runs in real containers. Their memory is not part of a snapshot, so runs with
   // equal snapshots may still differ. Letting much virtual time pass is also expensive.
   bool has_images = false;

@@ -19,7 +19,6 @@ enum class Shortcuts : uint8_t {
   kNone,
   kLearned,    // It uses the reference run's `longest_wait_ms` and `locks`, and predicts commits.
   kLongJumps,  // Jumps grow while the controller is silent.
-  kCut,        // See `may_be_cut`.
 };
 
 // Identifies a run. Equal requests share one cached result.
@@ -41,7 +40,6 @@ struct RunRequest {
   std::vector<int32_t> omitted_steps = {};
 
   bool has_fault() const { return !fault.action().empty(); }
-  bool may_be_cut() const { return shortcuts == Shortcuts::kCut; }
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
@@ -74,8 +72,7 @@ struct RunRecord {
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
-  bool was_cut = false;            // It has converged, and omits the later workload steps.
-  bool polls_when_idle = false;    // See protocol::Ended.
+  bool was_cut = false;            // It has converged, and its fault omits the later steps.
   bool has_silent_timers = false;  // See protocol::Ended.
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
   std::string known_commits = {};             // See protocol::Ended.
@@ -114,11 +111,6 @@ inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
           .writes = record.writes.size(),
           .converged = record.converged.size(),
           .snapshot = record.snapshot};
-}
-
-// Returns whether Shortcuts::kCut may have kept the run from showing something.
-inline bool IsShortened(const Segment& run) {
-  return run.request.may_be_cut() && (run.record->was_cut || run.record->polls_when_idle);
 }
 
 // An execution from the initial snapshot across restarts, oldest segment first. Each segment starts

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "try/config/campaign.h"
-#include "try/search/cut.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
 
@@ -96,19 +95,12 @@ bool Executor::MayExtend(const RunResult& result) const {
   return !is_prefix && !HasError(result.differences) && !has_known_bug && result.questions.empty();
 }
 
-// Returns whether a shortcut in the last run of a history may have hidden or caused a difference.
-bool Executor::NeedsWholeRun(const History& history) {
+// Returns whether a long jump in the last run of a history may have hidden or caused a difference.
+bool Executor::NeedsOrdinaryJumps(const History& history) {
   const RunRecord& run = *history.back().record;
-  const bool is_shortened = IsShortened(history.back());
-  const bool has_long_jumps = run.has_silent_timers && run.end == RunRecord::End::kConverged;
-  if (!is_shortened && !has_long_jumps) return false;
-  const bool has_new_polls =
-      is_shortened && run.polls_when_idle && !reference_.run->polls_when_idle;
-  const bool has_new_timers = has_long_jumps && !reference_.run->has_silent_timers;
-  if (has_new_polls || has_new_timers) return true;
-  if (is_shortened && !HasRejoined(run, *reference_.run, session_.snapshots())) return true;
+  if (!run.has_silent_timers || run.end != RunRecord::End::kConverged) return false;
+  if (!reference_.run->has_silent_timers) return true;
   const RunResult result = judge_.ResultOf(history);
-  if (is_shortened) return !result.differences.empty() || !result.rules.empty();
   return HasError(result.differences) || !result.questions.empty();
 }
 
@@ -134,10 +126,10 @@ void Executor::RunWhile(absl::FunctionRef<bool(const QueuedRun&)> is_due) {
 void Executor::Inject(const QueuedRun& next) {
   session_.judging_runner().Allow(session_.campaign().judging_runs_max());
   std::optional<History> history = RunUntilFired(next);
-  if (history && NeedsWholeRun(*history)) {
-    QueuedRun whole = next;
-    whole.run.request.shortcuts = Shortcuts::kLearned;
-    history = RunUntilFired(whole);
+  if (history && NeedsOrdinaryJumps(*history)) {
+    QueuedRun again = next;
+    again.run.request.shortcuts = Shortcuts::kLearned;
+    history = RunUntilFired(again);
   }
   if (!history) return;
   const RunRecord& record = *history->back().record;
@@ -151,12 +143,9 @@ void Executor::Inject(const QueuedRun& next) {
     position.push_back(i);
     Enqueue({std::move(further[i]), std::move(position)});
   }
-  // A plain restart from a snapshot may serve another history too, and a shared run another
-  // workload.
+  // A plain restart from a snapshot may serve another history too.
   const bool is_plain_restart = !next.run.request.has_fault();
-  const bool is_shared =
-      reference_.first_step != nullptr && reference_.first_step->Has(history->back().request);
-  const bool may_be_reported = differs || !further.empty() || is_plain_restart || is_shared;
+  const bool may_be_reported = differs || !further.empty() || is_plain_restart;
   if (!may_be_reported) session_.snapshots().DiscardLog(record);
 }
 

@@ -46,7 +46,7 @@ class Executor {
   void ReportQueue();
   void Inject(const QueuedRun& next);
   std::optional<History> RunUntilFired(const QueuedRun& next);
-  bool NeedsWholeRun(const History& history);
+  bool NeedsOrdinaryJumps(const History& history);
   bool MayExtend(const RunResult& result) const;
   bool Check(const History& history, const std::vector<uint32_t>& position);
   void AddResult(RunResult result);

@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "try/search/cut.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -74,8 +73,8 @@ InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference
   InjectedFaults faults;
   for (const Segment& segment : history) {
     const auto add = [&](InjectedFault injected) {
-      size_t step = StepOfRecovery({.snapshot = segment.request.snapshot, .fault = injected.fault},
-                                   snapshots);
+      const int64_t steps_done = snapshots.Get(segment.request.snapshot).steps_done;
+      size_t step = std::max<int64_t>(steps_done, StepOf(injected.fault)) + injected.fault.steps();
       if (injected.fault.trigger().write().by() == WriteRecord::USER) ++step;
       // An edited schedule may ask for more steps than the workload has left.
       injected.in_step = step_names[std::min(step, step_names.size() - 1)];

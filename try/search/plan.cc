@@ -4,7 +4,6 @@
 
 #include "absl/algorithm/container.h"
 #include "base/hash.h"
-#include "try/search/cut.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -43,7 +42,6 @@ Plan::Plan(const Reference& reference, Session& session)
   AddCrashes({DescribedRun({.snapshot = start}, reference_)}, first_);
   if (const RunRecord* old_version = reference.old_version; old_version != nullptr)
     AddCrashes({DescribedRun({.snapshot = start, .old_version = true}, *old_version)}, first_);
-  if (planner_.options().cuts_runs) AllowCuts(snapshots_, first_);
   rated_ = Rate(first_, WholeRun({.snapshot = start}, reference_), snapshots_);
 }
 

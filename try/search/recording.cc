@@ -62,7 +62,6 @@ absl::Status Differs(const std::string& what) {
 }
 
 Shortcuts ShortcutsOf(const schedule::Recording& recording) {
-  if (recording.may_be_cut()) return Shortcuts::kCut;
   return recording.avoids_long_jumps() ? Shortcuts::kLearned : Shortcuts::kLongJumps;
 }
 
@@ -109,7 +108,6 @@ void UseDescriptionsOf(const reports::CauseReport& finding, History& history) {
 schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
-  recording.set_may_be_cut(IsShortened(segment));
   recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; ActionOf(fault).serves_old_state) {
@@ -155,8 +153,10 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
   for (const schedule::Run& run : schedule.runs()) {
     ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));
     ASSIGN_OR_RETURN(Segment segment, Execute(request, pool));
-    if (const auto difference =
-            FirstDifferenceFrom(run.recording().trace(), snapshots.TraceOf(*segment.record))) {
+    std::vector<std::string> trace = snapshots.TraceOf(*segment.record);
+    if (run.recording().may_be_cut())
+      trace.resize(std::min(trace.size(), run.recording().trace().size() / kDigits));
+    if (const auto difference = FirstDifferenceFrom(run.recording().trace(), trace)) {
       return Differs(absl::StrCat(*difference, ", in run ", history.size() + 1));
     }
     if (run.has_crash()) {

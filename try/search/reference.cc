@@ -12,7 +12,6 @@
 #include "try/oracles/checks/state.h"
 #include "try/oracles/experiments/learn.h"
 #include "try/oracles/reference/outcome.h"
-#include "try/search/cut.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -230,7 +229,7 @@ void TryKnownCommits(Session& session) {
 }
 
 // Executes a run without shortcuts and then, if that converges, one with those that it allows.
-const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference) {
+const RunRecord* RunWithLearnedShortcuts(Session& session) {
   const protocol::Opened& opened = session.opened();
   WorkerPool& pool = session.pool();
   const RunRecord* run = pool.Run(RunWithoutShortcuts(opened.snapshot()));
@@ -238,11 +237,6 @@ const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference)
   pool.set_longest_wait_ms(run->longest_wait_ms);
   pool.set_locks(run->locks);
   TryKnownCommits(session);
-  if (FirstSteps* shared = session.options().first_steps;
-      shared != nullptr && opened.virtual_clock()) {
-    reference.first_step = &(*shared)[BeginningOf(opened, *run, pool.known_commits())];
-    pool.ShareRuns(*reference.first_step);
-  }
   PrefetchExperiments(opened.snapshot(), pool);
   return pool.Run(RunWithoutFaults(session));
 }
@@ -281,7 +275,7 @@ void PlanExperiments(const RunRecord& run, Session& session, Oracle& oracle) {
 }
 
 absl::Status FillReference(Session& session, Reference& reference) {
-  RETURN_IF_ERROR(AdoptRun(RunWithLearnedShortcuts(session, reference), session, reference));
+  RETURN_IF_ERROR(AdoptRun(RunWithLearnedShortcuts(session), session, reference));
   const RunRecord& run = *reference.run;
   SnapshotStore& snapshots = session.snapshots();
   reference.oracle = LearnOracle(run, session);

@@ -33,7 +33,6 @@ struct Reference {
   std::vector<WriteTarget> targets = {};   // One for each write of the run.
   std::vector<std::string> labels = {};    // The same.
   const RunRecord* old_version = nullptr;  // The run of `upgrade-from`, if that is set.
-  FirstStep* first_step = nullptr;         // Set if runs are shared with other workloads.
 
   bool is_inconclusive() const { return !health.problems.empty(); }
 };

@@ -100,10 +100,10 @@ class SearchTest : public testing::Test {
 
 TEST(CostOfTest, AddsUpThePlansAndSuggestsAPrefixOnlyForALongCampaign) {
   const PlanSummary first = {.runs = 200, .estimate_ms = 200'000, .judging_ms = 16'000};
-  const PlanSummary second = {.runs = 300, .shared = 100, .estimate_ms = 200'000};
-  const char* total = "plan: 500 runs (100 shared), about 7m; judging a difference adds up to 16s";
+  const PlanSummary second = {.runs = 300, .estimate_ms = 200'000};
+  const char* total = "plan: 500 runs, about 7m; judging a difference adds up to 16s";
   EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/true),
-              ElementsAre(total, "for a first result in about 1m: stopgap try --max-runs 60"));
+              ElementsAre(total, "for a first result in about 48s: stopgap try --max-runs 60"));
   EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/false), ElementsAre(total));
   EXPECT_THAT(CostOf({first}, /*may_shorten=*/true), testing::SizeIs(1));
 }
@@ -614,27 +614,11 @@ TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   EXPECT_TRUE(search_->exploration.causes.empty());
 }
 
-TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
-  const auto cuts = [&](const FakeOptions& options) {
-    std::map<std::string, std::multiset<bool>> by_kind;
-    for (const RunResult& result : Explore(options).exploration.results) {
-      const Segment& last = result.history.back();
-      const Fault& fault = last.request.fault;
-      if (fault.steps() > 0 && !fault.trigger().has_write()) continue;
-      by_kind[fault.action()].insert(last.record->was_cut);
-      EXPECT_TRUE(result.differences.empty() || !last.record->was_cut);
-    }
-    return by_kind;
-  };
-  auto by_kind = cuts(Options("good", 1));
-  EXPECT_THAT(by_kind["lost-request"], ElementsAre(false, true));
-  for (const char* kind : {"race", "delayed-watch", "early-step"})
-    EXPECT_THAT(by_kind.at(kind), testing::Each(false));
-  cuts(Options("random-name", 1));
-  EXPECT_EQ(Bugs().size(), 1u);
-  FakeOptions whole = Options("good", 1);
-  CampaignIn(whole).set_whole_runs(true);
-  EXPECT_THAT(cuts(whole)["lost-request"], ElementsAre(false, false));
+TEST_F(SearchTest, FollowsEveryRunToTheLastStep) {
+  const std::vector<RunResult>& results = Explore(Options("good", 2)).exploration.results;
+  EXPECT_GT(results.size(), 10u);
+  for (const RunResult& result : results)
+    EXPECT_EQ(result.history.back().record->converged.back().step(), 2) << Describe(result.history);
 }
 
 // Describes each history and its differences.
@@ -642,32 +626,11 @@ std::vector<std::string> OutcomesOf(const FakeSearch& search) {
   std::vector<std::string> outcomes;
   for (const RunResult& result : search.exploration.results) {
     const Segment& last = result.history.back();
-    absl::StrAppend(&outcomes.emplace_back(), Describe(result.history), last.record->was_cut,
+    absl::StrAppend(&outcomes.emplace_back(), Describe(result.history),
                     last.record->converged.size());
     for (const Difference& difference : result.differences) outcomes.back() += LineOf(difference);
   }
   return outcomes;
-}
-
-TEST_F(SearchTest, SharingTheFirstStepSavesRunsAndChangesNoResult) {
-  for (const char* controller : {"good", "random-name", "leaky-edit"}) {
-    FirstSteps first_steps;
-    size_t shared = 0;
-    for (const int steps : {1, 0, 2}) {
-      FakeOptions options = Options(controller, steps);
-      const std::vector<std::string> alone = OutcomesOf(Explore(options));
-      const uint64_t runs_alone = search_->session.pool().runs_done();
-      options.first_steps = &first_steps;
-      FakeSearch search(options);
-      ASSERT_TRUE(search.Begin().ok());
-      search.Explore();
-      const PlanSummary plan = search.exploration.selection.summary;
-      EXPECT_EQ(OutcomesOf(search), alone) << controller << steps;
-      EXPECT_EQ(search.session.pool().runs_done() + plan.shared, runs_alone) << controller << steps;
-      shared += plan.shared;
-    }
-    EXPECT_GT(shared, 0u) << controller;
-  }
 }
 
 TEST_F(SearchTest, TakingTurnsChangesNoResult) {

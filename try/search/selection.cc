@@ -7,7 +7,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "try/search/cut.h"
 
 namespace try_ {
 namespace {
@@ -52,16 +51,9 @@ void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected,
   }
   for (const std::string& reason : reasons)
     selection.unplanned.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
-  const bool has_cuts =
-      absl::c_any_of(selected, [](const PlannedRun& run) { return run.request.may_be_cut(); });
-  std::vector<std::string> cut;
-  if (has_cuts && !planner.options().workload.empty()) cut.emplace_back("later steps");
-  if ((has_cuts && reference.run->polls_when_idle) || reference.run->has_silent_timers)
-    cut.emplace_back("idle polls");
-  if (!cut.empty()) {
-    selection.unplanned.push_back(
-        absl::StrCat("the ", absl::StrJoin(cut, " and "),
-                     " of most runs that reach the reference run's state: only with --whole-runs"));
+  if (reference.run->has_silent_timers) {
+    selection.unplanned.emplace_back(
+        "the idle polls of most runs that reach the reference run's state: only with --whole-runs");
   }
   if (const auto omissions = planner.Omissions(*reference.run); !omissions.empty())
     selection.unplanned.push_back(absl::StrJoin(omissions, "; ") + ": only with --thorough");
@@ -95,9 +87,7 @@ void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected,
 
 std::string PlanSummary::Size() const {
   if (runs == 0) return "no runs";
-  return absl::StrCat(runs, runs == 1 ? " run" : " runs",
-                      shared == 0 ? "" : absl::StrCat(" (", shared, " shared)"), ", about ",
-                      Approximately(estimate_ms));
+  return absl::StrCat(runs, runs == 1 ? " run" : " runs", ", about ", Approximately(estimate_ms));
 }
 
 std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_shorten) {
@@ -106,17 +96,15 @@ std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_
   PlanSummary all;
   for (const PlanSummary& plan : plans) {
     all.runs += plan.runs;
-    all.shared += plan.shared;
     all.estimate_ms += plan.estimate_ms;
     all.judging_ms = std::max(all.judging_ms, plan.judging_ms);
   }
   std::vector<std::string> lines = {absl::StrCat(
       "plan: ", all.Size(), "; judging a difference adds up to ", Approximately(all.judging_ms))};
-  if (may_shorten && all.estimate_ms > kLongMs && all.runs - all.shared > kPullRequestRuns) {
-    lines.push_back(
-        absl::StrCat("for a first result in about ",
-                     Approximately(all.estimate_ms * kPullRequestRuns / (all.runs - all.shared)),
-                     ": stopgap try --max-runs ", kPullRequestRuns));
+  if (may_shorten && all.estimate_ms > kLongMs && all.runs > kPullRequestRuns) {
+    lines.push_back(absl::StrCat("for a first result in about ",
+                                 Approximately(all.estimate_ms * kPullRequestRuns / all.runs),
+                                 ": stopgap try --max-runs ", kPullRequestRuns));
   }
   return lines;
 }
@@ -149,12 +137,6 @@ Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& r
     if (shards[i] != session.options().shard.number) continue;
     selection.taken.push_back(selection.planned.back());
     ++counts[KindOf(runs[i]).rank];
-    const RunRequest& request = runs[i].request;
-    const bool ends_before_steps =
-        request.may_be_cut() && StepOfRecovery(request, session.snapshots()) == 0;
-    if (ends_before_steps && reference.first_step != nullptr &&
-        !reference.first_step->Claim(request))
-      ++summary.shared;
     selection.runs.push_back({std::move(runs[i]), {i}});
   }
   std::vector<std::string> parts;
@@ -162,7 +144,7 @@ Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& r
     parts.push_back(absl::StrCat(kFaultActions.at(rank)->name, " (", count, ")"));
   summary.runs = selection.runs.size();
   summary.estimate_ms = session.pool().EstimateMs(
-      summary.runs - summary.shared + ExtraRunsForLongFaults(selection.runs, *reference.run));
+      summary.runs + ExtraRunsForLongFaults(selection.runs, *reference.run));
   summary.judging_ms = session.pool().EstimateMs(session.campaign().judging_runs_max());
   summary.kinds = absl::StrJoin(parts, ", ");
   return selection;

@@ -16,8 +16,7 @@ namespace try_ {
 // A shard's part of the plan.
 struct PlanSummary {
   size_t runs = 0;
-  size_t shared = 0;        // Those of them that an earlier workload has planned too.
-  int64_t estimate_ms = 0;  // The real time for the others.
+  int64_t estimate_ms = 0;  // Their real time.
   int64_t judging_ms = 0;   // The most that the oracles add to judge the differences of one run.
   std::string kinds = {};   // "crash (3), race (9)".
 
@@ -58,7 +57,7 @@ struct RunOrder {
 // Returns the order of a workload that is tested alone.
 RunOrder OrderAlone(const Plan& plan, std::optional<size_t> runs_max = std::nullopt);
 
-// Deals the runs out to the shards, and claims those that other workloads can share.
+// Deals the runs out to the shards.
 Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& reference,
                      Session& session);
 

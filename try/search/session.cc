@@ -54,6 +54,12 @@ bool Session::was_interrupted() const {
   return options_.pool.interrupted != nullptr && *options_.pool.interrupted != 0;
 }
 
+std::string InstallationOf(config::Campaign campaign) {
+  campaign.clear_name();
+  campaign.clear_steps();
+  return campaign.ShortDebugString();
+}
+
 RunRequest RunWithoutFaults(const Session& session) {
   return {.snapshot = session.opened().snapshot()};
 }
@@ -67,7 +73,6 @@ PlannerOptions PlannerOptionsOf(const Session& session) {
       .upgrade = session.campaign().has_upgrade_from(),
       .has_images = !session.campaign().images().empty(),
       .has_virtual_clock = session.opened().virtual_clock()};
-  plan.cuts_runs = !config::HasWholeRuns(session.campaign()) && !plan.has_images;
   for (const config::Step& step : config::ChangesOf(session.campaign())) {
     if (step.has_run()) plan.client_steps.insert(plan.workload.size());
     plan.workload.push_back(config::LabelOf(step));

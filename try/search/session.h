@@ -56,8 +56,6 @@ struct SearchOptions {
   WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
   std::vector<SavedTrigger> triggers = {};
-  // If set, runs are shared with the other searches that use it.
-  FirstSteps* first_steps = nullptr;
   Environment environment = Environment({});  // That of the campaign's `env`.
   Listener* listener = nullptr;               // If set, it must outlive the session.
 };
@@ -116,6 +114,9 @@ class Session {
   Activity activity_;
   QuotedRuns quoted_;
 };
+
+// Identifies all settings other than the name and the steps.
+std::string InstallationOf(config::Campaign campaign);
 
 RunRequest RunWithoutFaults(const Session& session);
 PlannerOptions PlannerOptionsOf(const Session& session);

@@ -63,7 +63,6 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.notified.assign(ended.notified().begin(), ended.notified().end());
   record.streams_lists = ended.streams_lists();
   record.was_preempted = ended.was_preempted();
-  record.polls_when_idle = ended.polls_when_idle();
   record.has_silent_timers = ended.has_silent_timers();
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.known_commits = ended.known_commits();
@@ -170,25 +169,12 @@ WorkerPool::Job& WorkerPool::Enqueue(const RunRequest& request, uint32_t priorit
   return job;
 }
 
-// Completes a queued job if another workload has executed it.
-bool WorkerPool::TakeShared(Job& job) {
-  if (first_step_ == nullptr || !job.position) return false;
-  std::optional<RunRecord> record = first_step_->Find(job.request, options_.open.campaign());
-  if (!record) return false;
-  queue_.erase(*job.position);
-  job.position.reset();
-  job.record = *std::move(record);
-  job.done = true;
-  return true;
-}
-
 void WorkerPool::Prefetch(const RunRequest& request, uint32_t priority) {
   Enqueue(request, priority + 1);
 }
 
 const RunRecord* WorkerPool::Run(const RunRequest& request) {
   Job& job = Enqueue(request, 0);
-  TakeShared(job);
   while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Poll();
   if (!job.done && IsInterrupted()) return nullptr;
   if (!job.done) job.record.detail = failed_->message();
@@ -324,7 +310,6 @@ void WorkerPool::Grow() {
 void WorkerPool::AssignJobs() {
   if (workers_.empty()) Start(workers_.emplace_back());
   for (Worker& worker : workers_) {
-    while (!queue_.empty() && TakeShared(jobs_.at(queue_.begin()->second))) continue;
     if (queue_.empty()) return;
     if (!worker.is_open || worker.job != nullptr) continue;
     Job& job = jobs_.at(queue_.begin()->second);
@@ -357,7 +342,6 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   }
   run.set_known_commits(known_commits_);
   run.set_without_controller(request.without_controller);
-  run.set_may_be_cut(request.may_be_cut());
   run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||
                             config::HasWholeRuns(campaign));
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
@@ -468,7 +452,6 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
 }
 
 void WorkerPool::Finish(Worker& worker) {
-  if (first_step_ != nullptr) first_step_->Offer(worker.job->request, worker.job->record);
   worker.job->done = true;
   worker.job = nullptr;
   const int64_t run_ms = NowMs() - worker.started_ms;

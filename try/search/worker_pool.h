@@ -20,7 +20,6 @@
 #include "absl/status/statusor.h"
 #include "try/sandbox/client.h"
 #include "try/sandbox/runner.h"
-#include "try/search/first_step.h"
 
 namespace try_ {
 
@@ -68,10 +67,6 @@ class WorkerPool final : public Runner {
   // Completes the runs that have started, and gives the sandboxes to `spares`, if that is set. The
   // next run takes some from there again.
   void Suspend();
-
-  // From now on, takes the runs that `first_step` has from there, and adds those that it lacks. It
-  // must outlive the pool.
-  void ShareRuns(FirstStep& first_step) { first_step_ = &first_step; }
 
   // Serves `snapshot` on the host's loopback interface until the pool is destroyed, and returns the
   // text of a kubeconfig. No run may follow. Errors: Unavailable; Cancelled if interrupted.
@@ -133,7 +128,6 @@ class WorkerPool final : public Runner {
   Job& Enqueue(const RunRequest& request, uint32_t priority);
   void Start(Worker& worker);
   void ReleaseSandboxes();
-  bool TakeShared(Job& job);
   void Grow();
   void AssignJobs();
   void Begin(Worker& worker, Job& job);
@@ -163,7 +157,6 @@ class WorkerPool final : public Runner {
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.
   std::vector<int64_t> first_runs_ms_;
   std::vector<int64_t> longest_wait_ms_;
-  FirstStep* first_step_ = nullptr;
   std::vector<std::string> locks_;
   std::string known_commits_;
   std::optional<protocol::Opened> opened_;

@@ -137,7 +137,6 @@ class FakeRun {
         fault_(request.fault()),
         skips_versions_(request.skipped_versions() > 0),
         seed_(request.seed()),
-        may_be_cut_(request.may_be_cut()),
         steps_(steps),
         expectations_(std::move(expectations)),
         snapshot_(request.snapshot()) {
@@ -177,7 +176,6 @@ class FakeRun {
       if (IsTerminated()) return End(Ended::TERMINATED);
       Converge();
       if (steps_done_ == steps_) return End(Ended::FINISHED);
-      if (may_be_cut_ && HasFired()) return End(Ended::CUT);
       const bool missed = fault_.trigger().during() == "disconnected-watch" &&
                           fault_.trigger().step() == steps_done_;
       ApplySteps(missed ? fault_.steps() : 1);
@@ -489,7 +487,6 @@ class FakeRun {
   const Fault fault_;
   const bool skips_versions_;
   const uint64_t seed_;
-  const bool may_be_cut_;
   const int steps_;
   const std::vector<std::string> expectations_;
   std::string snapshot_;

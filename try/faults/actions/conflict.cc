@@ -31,7 +31,6 @@ const FaultAction kConflict = {
     .plan = PlanConflicts,
     .why_unplanned = "no targeted write names a resourceVersion",
     .omission = OmittedConflicts,
-    .ends_at_convergence = true,
     .fails_write = true,
 };
 

@@ -41,7 +41,6 @@ const FaultAction kCrash = {
     .family = Family::kRestarts,
     .describe = DescribeCrash,
     .turns = 8,
-    .ends_at_convergence = true,
     .stops_controller = true,
 };
 

@@ -29,7 +29,6 @@ const FaultAction kDeletedChild = {
     .plan = PlanDeletedChildren,
     .why_unplanned = "the controller creates no lasting object",
     .omission = OmittedDeletedChildren,
-    .ends_at_convergence = true,
     .edits_children = true,
 };
 

@@ -35,7 +35,6 @@ const FaultAction kDowntime = {
     .description = "the cluster proceeds while the controller is down for $duration",
     .plan_restart = PlanDowntimes,
     .why_unplanned = "no write leaves work to the built-in controllers",
-    .ends_at_convergence = true,
     .delays_start = true,
 };
 

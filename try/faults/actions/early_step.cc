@@ -100,7 +100,6 @@ const FaultAction kEarlyStep = {
     .plan = PlanEarlySteps,
     .plan_restart = PlanStepsBeforeRestart,
     .why_unplanned = "the workload has no steps that change an object",
-    .ends_at_convergence = true,
 };
 
 Fault StepsBeforeStart(uint32_t count) {

@@ -25,7 +25,6 @@ const FaultAction kEvictedPod = {
     .why_unplanned = kNoPodRuns,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,
-    .ends_at_convergence = true,
     .fails_cluster = true,
     .stops_pod = true,
 };

@@ -38,7 +38,6 @@ const FaultAction kLostNode = {
     .omission = OmittedVictims,
     .lasts = true,
     .is_excluded_by_focus = true,
-    .ends_at_convergence = true,
     .fails_cluster = true,
     .stops_pod = true,
 };

@@ -17,7 +17,6 @@ const FaultAction kLostRequest = {
     .description = "the request $write is lost",
     .plan = PlanLostRequests,
     .turns = 8,
-    .ends_at_convergence = true,
     .fails_write = true,
 };
 

@@ -17,7 +17,6 @@ const FaultAction kLostResponse = {
     .description = "the response to $write is lost",
     .plan = PlanLostResponses,
     .turns = 4,
-    .ends_at_convergence = true,
     .fails_write = true,
     .hides_success = true,
 };

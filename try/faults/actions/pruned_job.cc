@@ -22,7 +22,6 @@ const FaultAction kPrunedJob = {
     .plan_restart = PlanPrunedJobs,
     .why_unplanned = "no crash leaves a Job behind",
     .must_be_named = true,
-    .ends_at_convergence = true,
     .delays_start = true,
 };
 

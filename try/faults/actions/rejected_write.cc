@@ -47,7 +47,6 @@ const FaultAction kRejectedWrite = {
     .plan = PlanRejections,
     .omission = OmittedRejections,
     .turns = 4,
-    .ends_at_convergence = true,
     .fails_write = true,
 };
 

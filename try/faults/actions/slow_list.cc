@@ -28,7 +28,6 @@ const FaultAction kSlowList = {
     .plan_restart = PlanSlowLists,
     .why_unplanned = "the controller watches fewer than two kinds, or no watched object changes",
     .is_excluded_by_focus = true,
-    .ends_at_convergence = true,
 };
 
 }  // namespace try_

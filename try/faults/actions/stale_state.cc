@@ -110,7 +110,6 @@ const FaultAction kStaleState = {
     .omission = OmittedStaleStates,
     .is_excluded_by_focus = true,
     .turns = 2,
-    .ends_at_convergence = true,
     .serves_old_state = true,
 };
 

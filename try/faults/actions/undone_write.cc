@@ -37,7 +37,6 @@ const FaultAction kUndoneWrite = {
     .plan = PlanUndoneWrites,
     .why_unplanned = "the controller updates no lasting object of its own",
     .omission = OmittedUndoneWrites,
-    .ends_at_convergence = true,
     .edits_children = true,
 };
 

@@ -107,24 +107,6 @@ func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
 		[]string{"apply ConfigMap 201", "apply ConfigMap 200"})
 }
 
-func TestOnlyARunThatMayBeCutSkipsRepeatedPolls(t *testing.T) {
-	c := given(t)
-	defer func() { c.longestWaitMs, c.mayBeCut = nil, false }()
-	c.longestWaitMs = []int64{1000}
-	polls := func(mayBeCut bool, line string) (count int, isNoticed bool) {
-		c.mayBeCut = mayBeCut
-		s := c.run(t, c.start, nil, "bash", "-c", hello+"while sleep 30; do echo '"+line+"'; done")
-		return int(s.converged[0].LogLines), s.ended.PollsWhenIdle
-	}
-	all, isNoticed := polls(false, "nothing to do")
-	some, _ := polls(true, "nothing to do")
-	expectEqual(t, "PollsWhenIdle", isNoticed, true)
-	expectAtMost(t, "polls in a run that may be cut", some, all/2)
-	failed, isNoticed := polls(true, `{"level":"error","msg":"stuck"}`)
-	expectEqual(t, "PollsWhenIdle if the polls fail", isNoticed, false)
-	expectAtLeast(t, "failed polls in a run that may be cut", failed, all)
-}
-
 func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {
 	if _, err := exec.LookPath("java"); err != nil {
 		t.Skip(err)

@@ -65,7 +65,6 @@ type client struct {
 	hasWorkLeft   bool // the answer to each question
 	seed          uint64
 	longestWaitMs []int64
-	mayBeCut      bool
 }
 
 // launch starts a sandbox, optionally through a wrapper command.
@@ -173,7 +172,6 @@ func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...
 		TimeoutMs:     60000,
 		Seed:          c.seed,
 		LongestWaitMs: c.longestWaitMs,
-		MayBeCut:      c.mayBeCut,
 	}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}

@@ -202,8 +202,8 @@ type Campaign struct {
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// Follow each run to the end of the workload and through its idle polls, as `thorough` does. By
-	// default, most end once they have reached the state of the reference run.
+	// Follow each run through its idle polls and dump PostgreSQL after each commit, as `thorough`
+	// does. By default, the clock skips silent timers, and the results of repeated SQL are predicted.
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The faults to inject, such as `crash`, or their families: `restarts`, `api`, `watches`,
 	// `leaders`, `pods`, `nodes`, `concurrency`, `default` or `all`. `no-NAME` excludes a fault or a

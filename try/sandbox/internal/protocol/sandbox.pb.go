@@ -367,7 +367,7 @@ const (
 	Ended_TERMINATED  Ended_Reason = 2 // A shutdown fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
-	Ended_CUT         Ended_Reason = 5 // The system converged. RunRequest.may_be_cut or the fault omits the later steps.
+	Ended_CUT         Ended_Reason = 5 // The system converged. The fault omits the later steps.
 )
 
 // Enum value maps for Ended_Reason.
@@ -1232,10 +1232,7 @@ type RunRequest struct {
 	RecordAt string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
 	// Ended.locks of an earlier run. These Leases are leader election locks from their first write.
 	Locks []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
-	// End at the first convergence point after the fault, even if workload steps remain. On the way
-	// there, a controller that only repeats its polls counts as silent.
-	MayBeCut bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
-	// Do not let jumps grow, whatever `longest_wait_ms` and `may_be_cut` permit.
+	// Do not let jumps grow, whatever `longest_wait_ms` permits.
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
 	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
 	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
@@ -1349,13 +1346,6 @@ func (x *RunRequest) GetLocks() []string {
 		return x.Locks
 	}
 	return nil
-}
-
-func (x *RunRequest) GetMayBeCut() bool {
-	if x != nil {
-		return x.MayBeCut
-	}
-	return false
 }
 
 func (x *RunRequest) GetAvoidsLongJumps() bool {
@@ -4711,8 +4701,6 @@ type Ended struct {
 	// The digest of a list of the first commits to PostgreSQL, with their results. It ends where they
 	// differ from any RunRequest.known_commits. Empty if none may be predicted, or after shortcuts.
 	KnownCommits string `protobuf:"bytes,24,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
-	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
-	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`
 	// Whether a jump has grown past a timer of a silent controller.
 	HasSilentTimers bool `protobuf:"varint,23,opt,name=has_silent_timers,json=hasSilentTimers,proto3" json:"has_silent_timers,omitempty"`
 	// With images, the horizon after which a cluster that looks finished has converged, if that is
@@ -4894,13 +4882,6 @@ func (x *Ended) GetKnownCommits() string {
 		return x.KnownCommits
 	}
 	return ""
-}
-
-func (x *Ended) GetPollsWhenIdle() bool {
-	if x != nil {
-		return x.PollsWhenIdle
-	}
-	return false
 }
 
 func (x *Ended) GetHasSilentTimers() bool {
@@ -6146,7 +6127,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -6159,10 +6140,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0flongest_wait_ms\x18\a \x03(\x03R\rlongestWaitMs\x12#\n" +
 	"\rknown_commits\x18\r \x01(\tR\fknownCommits\x12\x1b\n" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
-	"\x05locks\x18\t \x03(\tR\x05locks\x12\x1c\n" +
-	"\n" +
-	"may_be_cut\x18\n" +
-	" \x01(\bR\bmayBeCut\x12*\n" +
+	"\x05locks\x18\t \x03(\tR\x05locks\x12*\n" +
 	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
 	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12)\n" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
@@ -6521,7 +6499,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x85\a\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xdd\x06\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -6543,8 +6521,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12#\n" +
-	"\rknown_commits\x18\x18 \x01(\tR\fknownCommits\x12&\n" +
-	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12*\n" +
+	"\rknown_commits\x18\x18 \x01(\tR\fknownCommits\x12*\n" +
 	"\x11has_silent_timers\x18\x17 \x01(\bR\x0fhasSilentTimers\x12\x1d\n" +
 	"\n" +
 	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +

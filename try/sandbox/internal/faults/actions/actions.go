@@ -88,9 +88,6 @@ type action interface {
 	beforeConvergence() bool
 	// excusesDelay returns true while the controller cannot work, so that the oracles do not call it late.
 	excusesDelay() bool
-	// isPending returns true if the action may still have an effect after a convergence point. It keeps the run
-	// from ending early. An action that expires well within the horizon, like rejectedWrite, does not need it.
-	isPending() bool
 	// deadline returns a time that no jump passes, and before which the system does not converge. It may be zero.
 	deadline() time.Time
 	// endsRun returns true to omit the steps after the next convergence point.
@@ -151,7 +148,6 @@ func (*base) afterShortTimers()        {}
 func (*base) beforeJump() bool         { return false }
 func (*base) beforeConvergence() bool  { return false }
 func (*base) excusesDelay() bool       { return false }
-func (*base) isPending() bool          { return false }
 func (*base) deadline() time.Time      { return time.Time{} }
 func (*base) endsRun() bool            { return false }
 

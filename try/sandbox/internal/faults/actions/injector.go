@@ -211,11 +211,3 @@ func (in *Injector) Obstacle() string {
 	}
 	return in.actions[in.begun-1].obstacle()
 }
-
-// IsOver reports whether the fault, if there is one, lies in the past.
-func (in *Injector) IsOver() bool {
-	_, holdsEvents := in.run.Session.Deadline()
-	isActive := holdsEvents || in.run.Steps.HasDue() || slices.ContainsFunc(in.active(), action.isPending)
-	isActive = isActive || in.run.World.Now().Before(in.Deadline())
-	return (len(in.actions) == 0 || in.HasFired()) && !isActive
-}

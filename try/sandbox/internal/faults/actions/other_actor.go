@@ -56,8 +56,6 @@ func (e *childEdit) sendOrPostpone(q *workload.Request) {
 	}
 }
 
-func (e *childEdit) isPending() bool { return e.postponed != nil }
-
 func (e *childEdit) beforeConvergence() bool {
 	q := e.postponed
 	if q != nil {

@@ -10,20 +10,7 @@ type Activity struct {
 	Timers  ShortTimers
 	Retries Retries
 	Last    time.Time // of its output or a request, other than for a lock
-
-	lastNews time.Time // of an error, or of a request that it had not made since the last change
 }
-
-// Requested records a request, which Timers.Requested describes.
-func (a *Activity) Requested(now time.Time, description string) {
-	if isNew := a.Timers.Requested(description); isNew {
-		a.lastNews = now
-	}
-}
-
-// RepeatsPolls reports whether the controller's latest activity has only repeated earlier requests or
-// printed harmless lines.
-func (a *Activity) RepeatsPolls() bool { return a.Last.After(a.lastNews) }
 
 // NewActivity returns the activity of a process that has just started.
 func NewActivity() Activity { return Activity{Retries: Retries{}} }
@@ -32,7 +19,6 @@ func NewActivity() Activity { return Activity{Retries: Retries{}} }
 func (a *Activity) Logged(now time.Time, isError bool) {
 	a.Last = now
 	if isError {
-		a.lastNews = now
 		a.Retries.Failed(loggedError, now)
 	}
 }
@@ -47,7 +33,6 @@ type Outcome struct {
 func (a *Activity) Wrote(now time.Time, operation string, outcome Outcome) {
 	a.Last = now
 	if outcome.NeedsRetry {
-		a.lastNews = now
 		a.Retries.Failed(operation, now)
 		return
 	}

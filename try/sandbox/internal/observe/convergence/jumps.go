@@ -73,19 +73,16 @@ type ShortTimers struct {
 // Changed records a change that the controller may react to.
 func (s *ShortTimers) Changed() { s.spent, s.known = 0, nil }
 
-// Requested records a request that changed nothing, and reports whether it is the first of its kind since
-// the last change. Equal requests must have equal descriptions.
-func (s *ShortTimers) Requested(description string) (isNew bool) {
+// Requested records a request that changed nothing. Equal requests must have equal descriptions.
+func (s *ShortTimers) Requested(description string) {
 	if s.known == nil {
 		s.known = map[string]bool{}
 	}
 	s.requested = true
-	if s.known[description] {
-		return false
+	if !s.known[description] {
+		s.known[description] = true
+		s.spent = 0
 	}
-	s.known[description] = true
-	s.spent = 0
-	return true
 }
 
 // Jump returns how far to advance for a timer due in nextTimer, or 0 if it is not pending work.

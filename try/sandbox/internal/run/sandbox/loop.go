@@ -175,24 +175,12 @@ func (r *run) lengthened(jump time.Duration) time.Duration {
 	}
 	longestWait := time.Duration(waits[min(int(r.state.StepsDone), len(waits)-1)]) * time.Millisecond
 	long := r.tracker.LongJump(r.Now(), longestWait)
-	if long <= jump {
+	if long <= jump || !r.tracker.IsSilent(r.activity.Last, longestWait) {
 		return jump
 	}
-	if r.tracker.IsSilent(r.activity.Last, longestWait) {
-		r.hasSilentTimers = true
-		return long
-	}
-	if !r.activity.RepeatsPolls() {
-		return jump
-	}
-	r.pollsWhenIdle = true
-	if r.mayBeCut() {
-		return long
-	}
-	return jump
+	r.hasSilentTimers = true
+	return long
 }
-
-func (r *run) mayBeCut() bool { return r.request.MayBeCut && r.faults.IsOver() }
 
 // advance lets at most d pass.
 func (r *run) advance(d time.Duration) {
@@ -303,7 +291,7 @@ func (r *run) continueWorkload() {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	if r.faults.EndsRun() || (!isFaultDue && r.mayBeCut()) {
+	if r.faults.EndsRun() {
 		r.stop(ending(protocol.Ended_CUT))
 		return
 	}

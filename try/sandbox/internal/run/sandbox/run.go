@@ -74,7 +74,6 @@ type run struct {
 
 	// See Ended.
 	longestWaitMs   []int64
-	pollsWhenIdle   bool
 	hasSilentTimers bool
 
 	// See Observations.
@@ -431,7 +430,6 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 		FaultObstacle:   r.faults.Obstacle(),
 		Restarts:        r.replicas.Restarts(),
 		WasPreempted:    s.world.WasPreempted,
-		PollsWhenIdle:   r.pollsWhenIdle,
 		HasSilentTimers: r.hasSilentTimers,
 		HorizonMs:       r.short.Length().Milliseconds(),
 	}

@@ -32,7 +32,7 @@ func (r *run) Read(groupKind, namespace, name string) {
 	if !r.IsLock(groupKind, namespace, name) {
 		r.activity.Last = r.Now()
 	}
-	r.activity.Requested(r.Now(), groupKind+" "+namespace+"/"+name)
+	r.activity.Timers.Requested(groupKind + " " + namespace + "/" + name)
 	r.replicas.Read()
 }
 
@@ -46,7 +46,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	s := r.sandbox
 	w.Step = r.state.StepsDone
 	if w.By == protocol.WriteRecord_CONTROLLER {
-		r.activity.Requested(r.Now(), journal.OperationOf(w))
+		r.activity.Timers.Requested(journal.OperationOf(w))
 		r.replicas.Wrote()
 	}
 	if _, err := s.snapshots.Refresh(); !r.check(err) {

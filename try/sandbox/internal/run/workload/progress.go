@@ -105,9 +105,6 @@ func (p *Progress) setObstacle(obstacle string) {
 // IsOverdue reports whether the system has converged since the last completed step.
 func (p *Progress) IsOverdue() bool { return p.isOverdue }
 
-// HasDue reports whether a step is to be applied as soon as possible.
-func (p *Progress) HasDue() bool { return p.due > 0 }
-
 // WasEarly reports whether any step was completed without a convergence point before it.
 func (p *Progress) WasEarly() bool { return p.wasEarly }
 
