@@ -67,6 +67,7 @@ struct FaultAction {
   // The controller's process ends, and a new run restarts it. Rules match the action as `crash`.
   bool stops_controller = false;
   // The built-in controllers work before the controller starts, so the controller may miss states.
+  // It starts in a new Pod.
   bool delays_start = false;
   // Reads may return the objects of Fault.snapshot. Schedules record which state that is.
   bool serves_old_state = false;

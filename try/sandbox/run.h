@@ -31,6 +31,7 @@ struct RunRequest {
   uint32_t repetition = 0;  // Distinguishes executions that should be equal.
   Shortcuts shortcuts = Shortcuts::kLongJumps;
   bool old_version = false;       // Run the upgrade-from command instead of the controller.
+  bool replaces_pod = false;      // The controller starts in a new Pod.
   uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
   uint32_t skipped_seconds = 0;   // Shifts the clock.
                                   // See protocol::RunRequest.
@@ -73,6 +74,7 @@ struct RunRecord {
   bool streams_lists = false;
   bool was_preempted = false;
   bool was_cut = false;            // It has converged, and its fault omits the later steps.
+  bool has_pod_files = false;      // See protocol::Ended.
   bool has_silent_timers = false;  // See protocol::Ended.
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
   std::string known_commits = {};             // See protocol::Ended.

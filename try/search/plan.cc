@@ -71,7 +71,7 @@ engine::Key128 Plan::KeyOf(const History& history) {
 
 void Plan::Continue(const History& history, std::vector<PlannedRun>& runs) const {
   for (RunRequest& request : planner_.RunsAfter(history, reference_))
-    runs.push_back({history, std::move(request)});
+    runs.push_back(Continuing(history, std::move(request)));
 }
 
 std::vector<PlannedRun> Plan::After(const History& history) {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -10,6 +11,22 @@
 #include "try/faults/selection.h"
 
 namespace try_ {
+namespace {
+
+// Only a rollout or a drain stops a controller with SIGTERM, or starts another version.
+bool EndsPod(const Segment& segment) { return !segment.crashed || segment.request.old_version; }
+
+bool ReplacesCrashedPod(const PlannedRun& run) {
+  return run.request.replaces_pod && !run.request.has_fault() && !EndsPod(run.before.back());
+}
+
+}  // namespace
+
+PlannedRun Continuing(History history, RunRequest request) {
+  PlannedRun run = {std::move(history), std::move(request)};
+  if (ReplacesCrashedPod(run)) run.before.back().crash_text += ", and its Pod is replaced";
+  return run;
+}
 
 std::vector<std::string> FaultsIn(const History& history) {
   std::vector<std::string> faults;
@@ -48,7 +65,10 @@ RunKind KindOf(const PlannedRun& run) {
     return {.rank = RankOf(ActionOf(run).name), .cell = cell};
   if (ActionOf(run).fails_cluster) return {RankOf(ActionOf(run).name)};
   const Trigger& trigger = run.request.fault.trigger();
-  return {RankOf(ActionOf(run).name), trigger.moment(), trigger.during()};
+  return {.rank = RankOf(ActionOf(run).name),
+          .moment = trigger.moment(),
+          .during = trigger.during(),
+          .replaces_crashed_pod = ReplacesCrashedPod(run)};
 }
 
 std::vector<const FaultAction*> Planner::ActionsFor(const RunRecord& reference) const {
@@ -79,11 +99,16 @@ bool Planner::MayRestartWithFault(const History& history) const {
 std::vector<RunRequest> Planner::RunsAfter(const History& history,
                                            const RunRecord& reference) const {
   const std::string& snapshot = history.empty() ? options_.start : history.back().snapshot;
+  const bool is_pod_gone = !history.empty() && EndsPod(history.back());
   std::vector<RunRequest> runs;
   const auto add = [&](const Faults& faults) {
     // Each order has other random numbers too, which decide the order of a loop over a map.
-    for (const Fault& fault : faults)
-      runs.push_back({.snapshot = snapshot, .fault = fault, .seed = fault.order()});
+    for (const Fault& fault : faults) {
+      runs.push_back({.snapshot = snapshot,
+                      .fault = fault,
+                      .seed = fault.order(),
+                      .replaces_pod = is_pod_gone || ActionOf(fault).delays_start});
+    }
   };
   if (history.empty()) {
     const PlanInput input = InputFor(reference);
@@ -93,7 +118,12 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
     return runs;
   }
   const bool follows_shutdown = !history.back().crashed;
-  if (follows_shutdown || IsSelected(kCrash, options_)) runs.push_back({.snapshot = snapshot});
+  if (follows_shutdown || IsSelected(kCrash, options_)) {
+    runs.push_back({.snapshot = snapshot, .replaces_pod = is_pod_gone});
+    // Whether the files survive is a property of the crash, such as one of the process or the node.
+    if (!is_pod_gone && history.back().record->has_pod_files)
+      runs.push_back({.snapshot = snapshot, .replaces_pod = true});
+  }
   if (!MayRestartWithFault(history)) return runs;
   for (const FaultAction* action : ActionsFor(reference)) {
     // The health of a run is judged step by step, against current objects.

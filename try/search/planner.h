@@ -54,6 +54,10 @@ class Planner {
   const PlannerOptions options_;
 };
 
+// Returns the run of `request` after `history`. If the request replaces the Pod of a crashed
+// controller for no other reason, the description of the crash says so.
+PlannedRun Continuing(History history, RunRequest request);
+
 // Returns the action that a run tests. That of a plain restart is the crash or the shutdown
 // before it.
 const FaultAction& ActionOf(const PlannedRun& run);
@@ -65,6 +69,7 @@ struct RunKind {
   Trigger::Moment moment = Trigger::START;
   std::string during = {};
   std::optional<PodCell> cell = {};
+  bool replaces_crashed_pod = false;
   friend auto operator<=>(const RunKind&, const RunKind&) = default;
 };
 RunKind KindOf(const PlannedRun& run);

@@ -73,7 +73,8 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
                         .shortcuts = ShortcutsOf(run.recording()),
-                        .old_version = run.old_version()};
+                        .old_version = run.old_version(),
+                        .replaces_pod = run.recording().replaces_pod()};
   if (!ActionOf(request.fault).serves_old_state) return request;
   const size_t stale_writes = run.recording().stale_writes();
   if (before.empty() || stale_writes > before[0].record->writes.size())
@@ -109,6 +110,7 @@ schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
   recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
+  recording.set_replaces_pod(segment.request.replaces_pod);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; ActionOf(fault).serves_old_state) {
     const std::vector<std::string> states = StatesOf(first);

@@ -103,7 +103,7 @@ absl::StatusOr<std::vector<History>> Replayer::Follow(const schedule::Schedule& 
       for (const Segment& whole : executed) {
         has_started = true;
         for (const Segment& end : EndsOf(whole, run, any_occurrence))
-          histories.emplace_back(history).push_back(end);
+          histories.emplace_back(Continuing(history, whole.request).before).push_back(end);
       }
     }
     if (!has_started) return DidNotOccur(DescribeStart(run, planner_.options().workload));

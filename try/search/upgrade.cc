@@ -15,7 +15,7 @@ std::optional<UpgradeEffects> EffectsOfUpgrade(const RunRecord& old_version, Run
   const auto fullest = absl::c_max_element(
       old_version.converged, [&](const auto& a, const auto& b) { return size_at(a) < size_at(b); });
   if (fullest == old_version.converged.end()) return std::nullopt;
-  const RunRecord* upgrade = runner.Run({.snapshot = fullest->snapshot()});
+  const RunRecord* upgrade = runner.Run({.snapshot = fullest->snapshot(), .replaces_pod = true});
   if (upgrade == nullptr || upgrade->converged.empty()) return std::nullopt;
   return EffectsBetween(snapshots.Get(fullest->snapshot()),
                         snapshots.Get(upgrade->converged[0].snapshot()));

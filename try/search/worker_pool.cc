@@ -63,6 +63,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.notified.assign(ended.notified().begin(), ended.notified().end());
   record.streams_lists = ended.streams_lists();
   record.was_preempted = ended.was_preempted();
+  record.has_pod_files = ended.has_pod_files();
   record.has_silent_timers = ended.has_silent_timers();
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.known_commits = ended.known_commits();
@@ -341,6 +342,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   }
   run.set_known_commits(known_commits_);
+  run.set_replaces_pod(request.replaces_pod);
   run.set_without_controller(request.without_controller);
   run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||
                             config::HasWholeRuns(campaign));

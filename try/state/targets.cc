@@ -33,6 +33,8 @@ std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "run") return "run a client";
   if (write.verb() == "change" && write.subresource() == "volume")
     return "a change to its persistent files";
+  if (write.verb() == "change" && write.subresource() == "emptyDir")
+    return "a change to its emptyDir";
   if (write.verb() == "change" && !write.subresource().empty())
     return write.subresource() + " in the database";
   if (write.verb() == "change") return "a change to external state";

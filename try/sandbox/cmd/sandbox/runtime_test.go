@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 
 	"stopgap.dev/sandbox/internal/protocol"
@@ -47,7 +46,7 @@ spec:
         - {name: info, mountPath: /usr/share/stopgap-info}
 `
 
-func TestTheControllerIsAPodOfWhichOnlyClaimsSurviveACrash(t *testing.T) {
+func TestTheControllerIsAPodOfWhichOnlyVolumesSurviveACrash(t *testing.T) {
 	const script = `
 		for dir in /data /scratch /var; do echo started >>$dir/log; echo $dir $(cat $dir/log); done
 		[ -e /usr/bin/greet ] && echo image $(id -u) || echo host $(id -u)
@@ -68,11 +67,14 @@ func TestTheControllerIsAPodOfWhichOnlyClaimsSurviveACrash(t *testing.T) {
 		first := finished(t, c.run(t, c.start, nil, "sh", "-c", script))
 		want := []string{"/data started", "/scratch prepared started", "/var started", root, "operator"}
 		expect(t, "output", first.ended.Output, want)
-		if got, want := strings.Join(writes(first), ", "), "create ConfigMap 201"; got != want {
-			t.Fatalf("writes with the image %s: got %q, want %q", image, got, want)
-		}
-		want[0] = "/data started started"
-		expect(t, "output", finished(t, c.run(t, first.writes[0].Snapshot, nil, "sh", "-c", script)).ended.Output, want)
+		created := first.writes[len(first.writes)-1]
+		expectEqual(t, "the last write with the image "+image, created.Kind, "ConfigMap")
+		want[0], want[1] = "/data started started", "/scratch prepared started started"
+		expect(t, "output", finished(t, c.run(t, created.Snapshot, nil, "sh", "-c", script)).ended.Output, want)
+		c.replacesPod = true
+		want[1] = "/scratch prepared started"
+		expect(t, "output in a new Pod", finished(t, c.run(t, created.Snapshot, nil, "sh", "-c", script)).ended.Output, want)
+		c.replacesPod = false
 	}
 }
 

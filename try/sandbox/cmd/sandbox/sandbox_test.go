@@ -64,6 +64,7 @@ type client struct {
 	// For the following runs.
 	hasWorkLeft   bool // the answer to each question
 	seed          uint64
+	replacesPod   bool
 	longestWaitMs []int64
 }
 
@@ -171,6 +172,7 @@ func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...
 		Fault:         fault,
 		TimeoutMs:     60000,
 		Seed:          c.seed,
+		ReplacesPod:   c.replacesPod,
 		LongestWaitMs: c.longestWaitMs,
 	}
 	if _, ok := testControllers[command[0]]; ok {

@@ -522,7 +522,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0, 0}
 }
 
 type Request struct {
@@ -1236,6 +1236,9 @@ type RunRequest struct {
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
 	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
 	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
+	// Delete the controller's Pods at the start, and create their successors. Otherwise only their
+	// containers restart.
+	ReplacesPod bool `protobuf:"varint,14,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
 	// The resourceVersions and the seconds to skip at the start.
 	SkippedVersions uint32 `protobuf:"varint,21,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
 	SkippedSeconds  uint32 `protobuf:"varint,22,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
@@ -1358,6 +1361,13 @@ func (x *RunRequest) GetAvoidsLongJumps() bool {
 func (x *RunRequest) GetWithoutController() bool {
 	if x != nil {
 		return x.WithoutController
+	}
+	return false
+}
+
+func (x *RunRequest) GetReplacesPod() bool {
+	if x != nil {
+		return x.ReplacesPod
 	}
 	return false
 }
@@ -1757,7 +1767,7 @@ type Fault struct {
 	OutlastsPods bool   `protobuf:"varint,17,opt,name=outlasts_pods,json=outlastsPods,proto3" json:"outlasts_pods,omitempty"`
 	Pod          string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex     uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
-	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
+	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers, or an init container.
 	Image        string `protobuf:"bytes,18,opt,name=image,proto3" json:"image,omitempty"`                        // The image of one of that Pod's containers, which never starts.
 	// A fault of the cluster that the same run injects earlier. Its trigger has no write, and it has
 	// no background of its own.
@@ -4703,6 +4713,8 @@ type Ended struct {
 	KnownCommits string `protobuf:"bytes,24,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// Whether a jump has grown past a timer of a silent controller.
 	HasSilentTimers bool `protobuf:"varint,23,opt,name=has_silent_timers,json=hasSilentTimers,proto3" json:"has_silent_timers,omitempty"`
+	// Whether any snapshot of the run has an OwnPod with files.
+	HasPodFiles bool `protobuf:"varint,25,opt,name=has_pod_files,json=hasPodFiles,proto3" json:"has_pod_files,omitempty"`
 	// With images, the horizon after which a cluster that looks finished has converged, if that is
 	// shorter than the campaign's. See docs/internals/pods.md.
 	HorizonMs int64 `protobuf:"varint,22,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
@@ -4887,6 +4899,13 @@ func (x *Ended) GetKnownCommits() string {
 func (x *Ended) GetHasSilentTimers() bool {
 	if x != nil {
 		return x.HasSilentTimers
+	}
+	return false
+}
+
+func (x *Ended) GetHasPodFiles() bool {
+	if x != nil {
+		return x.HasPodFiles
 	}
 	return false
 }
@@ -5424,7 +5443,9 @@ type Snapshot struct {
 	External  string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
 	StepsDone int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
 	TimeMs    int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
-	Locks     []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
+	// etcd keys of the leader election locks in `objects`, and of the other objects that stand for
+	// one Pod of the controller.
+	Locks []string `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`
 	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
 	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
@@ -5434,9 +5455,11 @@ type Snapshot struct {
 	// `external` is then a JSON view of both. If this is empty, `external` is the dump itself.
 	StubFiles string `protobuf:"bytes,160,opt,name=stub_files,json=stubFiles,proto3" json:"stub_files,omitempty"`
 	// Set if the state includes running programs or the Pods' volumes, which cannot be saved.
-	Origin        *Origin `protobuf:"bytes,16,opt,name=origin,proto3" json:"origin,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Origin          *Origin   `protobuf:"bytes,16,opt,name=origin,proto3" json:"origin,omitempty"`
+	OwnPods         []*OwnPod `protobuf:"bytes,17,rep,name=own_pods,json=ownPods,proto3" json:"own_pods,omitempty"`                          // Those of the first replica. Empty if they have yet to start.
+	PodReplacements uint32    `protobuf:"varint,18,opt,name=pod_replacements,json=podReplacements,proto3" json:"pod_replacements,omitempty"` // Counts the runs with RunRequest.replaces_pod.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
@@ -5567,6 +5590,75 @@ func (x *Snapshot) GetOrigin() *Origin {
 	return nil
 }
 
+func (x *Snapshot) GetOwnPods() []*OwnPod {
+	if x != nil {
+		return x.OwnPods
+	}
+	return nil
+}
+
+func (x *Snapshot) GetPodReplacements() uint32 {
+	if x != nil {
+		return x.PodReplacements
+	}
+	return 0
+}
+
+// What a Pod of the controller keeps when its containers restart.
+type OwnPod struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Initialized uint32                 `protobuf:"varint,1,opt,name=initialized,proto3" json:"initialized,omitempty"` // The number of init containers that have succeeded.
+	// Digest of the files in its emptyDir volumes, in a form that only the sandbox reads. Empty if
+	// its containers have written none.
+	Files         string `protobuf:"bytes,2,opt,name=files,proto3" json:"files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnPod) Reset() {
+	*x = OwnPod{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnPod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnPod) ProtoMessage() {}
+
+func (x *OwnPod) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
+func (*OwnPod) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *OwnPod) GetInitialized() uint32 {
+	if x != nil {
+		return x.Initialized
+	}
+	return 0
+}
+
+func (x *OwnPod) GetFiles() string {
+	if x != nil {
+		return x.Files
+	}
+	return ""
+}
+
 // The run that took a snapshot. To restore it, the sandbox repeats that run up to there, checks
 // that the snapshot is the same, and kills only the controller.
 type Origin struct {
@@ -5582,7 +5674,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5594,7 +5686,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5607,7 +5699,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5651,7 +5743,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +5755,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +5768,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5747,7 +5839,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5759,7 +5851,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5772,7 +5864,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5906,7 +5998,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5918,7 +6010,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6052,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5972,7 +6064,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6020,7 +6112,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6124,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6137,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6127,7 +6219,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -6142,7 +6234,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
 	"\x05locks\x18\t \x03(\tR\x05locks\x12*\n" +
 	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
-	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12)\n" +
+	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12!\n" +
+	"\freplaces_pod\x18\x0e \x01(\bR\vreplacesPod\x12)\n" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
@@ -6499,7 +6592,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xdd\x06\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x81\a\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -6522,7 +6615,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12#\n" +
 	"\rknown_commits\x18\x18 \x01(\tR\fknownCommits\x12*\n" +
-	"\x11has_silent_timers\x18\x17 \x01(\bR\x0fhasSilentTimers\x12\x1d\n" +
+	"\x11has_silent_timers\x18\x17 \x01(\bR\x0fhasSilentTimers\x12\"\n" +
+	"\rhas_pod_files\x18\x19 \x01(\bR\vhasPodFiles\x12\x1d\n" +
 	"\n" +
 	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
@@ -6594,7 +6688,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
 	"\x04USED\x10\x04\x12\x10\n" +
-	"\fMISPREDICTED\x10\x05\"\xe1\x05\n" +
+	"\fMISPREDICTED\x10\x05\"\xbe\x06\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -6612,7 +6706,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x12\x1e\n" +
 	"\n" +
 	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x12-\n" +
-	"\x06origin\x18\x10 \x01(\v2\x15.try_.protocol.OriginR\x06origin\x1a:\n" +
+	"\x06origin\x18\x10 \x01(\v2\x15.try_.protocol.OriginR\x06origin\x120\n" +
+	"\bown_pods\x18\x11 \x03(\v2\x15.try_.protocol.OwnPodR\aownPods\x12)\n" +
+	"\x10pod_replacements\x18\x12 \x01(\rR\x0fpodReplacements\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -6621,7 +6717,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
+	"\x06OwnPod\x12 \n" +
+	"\vinitialized\x18\x01 \x01(\rR\vinitialized\x12\x14\n" +
+	"\x05files\x18\x02 \x01(\tR\x05files\"\x93\x01\n" +
 	"\x06Origin\x123\n" +
 	"\arequest\x18\x01 \x01(\v2\x19.try_.protocol.RunRequestR\arequest\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x1f\n" +
@@ -6680,7 +6779,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -6740,21 +6839,22 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Controlled)(nil),             // 55: try_.protocol.Controlled
 	(*Failure)(nil),                // 56: try_.protocol.Failure
 	(*Snapshot)(nil),               // 57: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 58: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 59: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 60: try_.protocol.Facts
-	nil,                            // 61: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 62: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 63: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 64: try_.protocol.ControlRequest.Cluster
-	nil,                            // 65: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 66: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 67: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 68: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 69: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 70: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 71: try_.config.Campaign
-	(*Step)(nil),                   // 72: try_.config.Step
+	(*OwnPod)(nil),                 // 58: try_.protocol.OwnPod
+	(*Origin)(nil),                 // 59: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 60: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 61: try_.protocol.Facts
+	nil,                            // 62: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 63: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 64: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 65: try_.protocol.ControlRequest.Cluster
+	nil,                            // 66: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 67: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 68: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 69: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 70: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 71: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 72: try_.config.Campaign
+	(*Step)(nil),                   // 73: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
@@ -6774,12 +6874,12 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	71, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	61, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	72, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	62, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	62, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	63, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	20, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	72, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	73, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
 	20, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
@@ -6829,28 +6929,29 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	46, // 69: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
 	6,  // 70: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
 	32, // 71: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	63, // 72: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	64, // 72: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
 	54, // 73: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
 	54, // 74: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	64, // 75: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	65, // 75: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
 	54, // 76: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
 	54, // 77: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	65, // 78: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	66, // 79: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	66, // 78: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	67, // 79: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
 	7,  // 80: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	67, // 81: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	68, // 82: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	59, // 83: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	69, // 84: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	58, // 85: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	15, // 86: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	70, // 87: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	8,  // 88: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	68, // 81: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	69, // 82: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	60, // 83: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	70, // 84: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	59, // 85: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	58, // 86: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	15, // 87: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	71, // 88: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	8,  // 89: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6899,7 +7000,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -50,7 +50,7 @@ func (w *Store) saveFacts(state *protocol.Snapshot) error {
 		if o.hasFacts {
 			continue
 		}
-		if err := w.putOnce("facts", o.digest, func() ([]byte, error) { return proto.Marshal(facts.OfObject(o.Parsed, w.crds(), period)) }); err != nil {
+		if err := w.putOnce("facts", o.digest, func() ([]byte, error) { return w.encodeFacts(facts.OfObject(o.Parsed, w.crds(), period)) }); err != nil {
 			return err
 		}
 		o.hasFacts = true
@@ -63,7 +63,7 @@ func (w *Store) saveFacts(state *protocol.Snapshot) error {
 		if err != nil {
 			return nil, err
 		}
-		return proto.Marshal(facts.OfExternal(dump, period))
+		return w.encodeFacts(facts.OfExternal(dump, period))
 	})
 }
 

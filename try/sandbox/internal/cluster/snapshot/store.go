@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,6 +27,9 @@ import (
 // Store saves and restores the state of one control plane. It is safe for concurrent use.
 type Store struct {
 	Start time.Time // of the first run
+	// Aliases, if not nil, rewrites the texts that the oracles compare. Facts are stored once for each digest, so
+	// it must be set whenever an object may contain one of its texts.
+	Aliases *strings.Replacer
 
 	dir    string
 	server *apiserver.Server
@@ -219,9 +223,9 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 		}
 	}
 	state = &protocol.Snapshot{
-		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone,
+		Execs: w.withAliases(state.Execs), Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
-		Origin: state.Origin,
+		Origin: state.Origin, OwnPods: state.OwnPods, PodReplacements: state.PodReplacements,
 	}
 	for _, o := range w.hidden {
 		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {

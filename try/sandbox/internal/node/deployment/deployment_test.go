@@ -157,7 +157,7 @@ metadata: {name: %s, uid: %[2]s, ownerReferences: [{uid: %q}]}`, o.kind, o.name,
 	if !slices.Contains(own, objects[2]) || slices.Contains(own, objects[3]) {
 		t.Errorf("adopted objects: got %v, want main-abc but not foreign", own)
 	}
-	if got, want := fmt.Sprint(p.Names()), "[main-abc main-1]"; got != want {
+	if got, want := fmt.Sprint(p.Names(0)), "[main-abc main-1]"; got != want {
 		t.Errorf("names: got %s, want %s", got, want)
 	}
 }

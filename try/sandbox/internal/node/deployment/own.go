@@ -82,21 +82,20 @@ func (p *Pods) First() *unstructured.Unstructured {
 }
 
 // Names returns the name of the first process's Pod for each replica. That process must have a Deployment.
-func (p *Pods) Names() (names []string) {
+func (p *Pods) Names(replacements uint32) (names []string) {
 	for replica := range replicasMax {
-		name, _ := p.containers[0].deployment.pod(replica)
-		names = append(names, name)
+		names = append(names, p.containers[0].deployment.pod(replica, replacements).name)
 	}
 	return names
 }
 
-// pod returns the identity of a replica's Pod, or a stand-in if that could not be created.
-func (d *ownDeployment) pod(replica int) (string, types.UID) {
+// firstPod returns the identity of a replica's first Pod, or a stand-in if that could not be created.
+func (d *ownDeployment) firstPod(replica int) identity {
 	if replica < len(d.pods) {
-		return d.pods[replica].GetName(), d.pods[replica].GetUID()
+		return identity{d.pods[replica].GetName(), d.pods[replica].GetUID()}
 	}
 	name := fmt.Sprint(d.Object.GetName(), "-", replica)
-	return name, types.UID("uid-of-" + name)
+	return identity{name, types.UID("uid-of-" + name)}
 }
 
 // withDependents returns an object and those that it owns, directly or not.

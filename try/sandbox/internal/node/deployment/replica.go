@@ -27,12 +27,15 @@ type Start struct {
 	Command   []string          // replaces that of the first process
 	Variables map[string]string // for all processes
 	Namespace string            // of a process without a Deployment
+
+	Replacements uint32             // as Snapshot.pod_replacements
+	Kept         []*protocol.OwnPod // from kubelet.Replica.Kept; empty in new Pods
 }
 
 // Replica returns the Pods and the certificate of a replica. The caller fills in the other fields. An empty
 // command is an input error.
 func (p *Pods) Replica(start Start) (kubelet.ReplicaSpec, error) {
-	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Shipped: p.shipped}
+	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Shipped: p.shipped, Kept: start.Kept}
 	var deployments []*ownDeployment // one for each of spec.Pods
 	for i, c := range p.containers {
 		if !slices.Contains(deployments, c.deployment) {
@@ -86,16 +89,17 @@ func (c *container) podFor(start Start) (*core.Pod, error) {
 		pod.Spec = core.PodSpec{Containers: []core.Container{{Name: defaultContainer}}, EnableServiceLinks: new(false)}
 		return pod, nil
 	}
-	pod.Name, pod.UID = d.pod(start.Replica)
 	pod.Spec.RestartPolicy = core.RestartPolicyAlways // the API server may have rejected the template
 	if start.Replica < len(d.pods) {
 		var stored core.Pod
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(d.pods[start.Replica].Object, &stored); err != nil {
-			return nil, fmt.Errorf("reading the controller's Pod %s: %w", pod.Name, err)
+			return nil, fmt.Errorf("reading the controller's Pod %s: %w", d.pods[start.Replica].GetName(), err)
 		}
 		pod.ObjectMeta = stored.ObjectMeta
 		pod.Spec.NodeName, pod.Spec.Volumes = stored.Spec.NodeName, stored.Spec.Volumes
 	}
+	own := d.pod(start.Replica, start.Replacements)
+	pod.Name, pod.UID = own.name, own.uid
 	return pod, nil
 }
 

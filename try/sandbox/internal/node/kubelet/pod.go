@@ -31,6 +31,10 @@ type pod struct {
 	volumes map[string]*volume
 	tokens  map[string]string // by audience
 
+	// These are for a Pod of the controller.
+	scratch     *scratch
+	initialized uint32 // the length of the part of init that is done
+
 	init, main  []*container
 	stub        *container // if not nil, the only one of main, and init is empty
 	stubCommand string

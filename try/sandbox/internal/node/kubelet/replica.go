@@ -60,6 +60,8 @@ type ReplicaSpec struct {
 	// Certificate and Shipped are as in podfiles.Container. The certificate also fills an empty WebhookCertDir.
 	Certificate map[string][]byte
 	Shipped     []string
+	// Kept is empty for new Pods. Otherwise it is from the Replica whose containers restart, with one for each Pod.
+	Kept []*protocol.OwnPod
 
 	Network     *isolate.Network // shared by its Pods; nil for that of the sandbox
 	Credentials Credentials
@@ -67,8 +69,8 @@ type ReplicaSpec struct {
 }
 
 // Replica holds the controller's Pods from their start to their first exit. Unlike an application's containers,
-// these have no probes and never restart: the caller replaces the whole replica, so only persistent volumes
-// outlast it. It implements replicas.Process.
+// these have no probes, and restart all at once: the caller starts another Replica with what this one has Kept.
+// It implements replicas.Process.
 type Replica struct {
 	kubelet *Kubelet
 	spec    ReplicaSpec
@@ -77,16 +79,23 @@ type Replica struct {
 	ended   *instance   // the first of them to exit, once that is noticed
 	files   uint64      // the digest of its persistent files, at its start or at the last NoteControllerFiles
 
+	kept    []*protocol.OwnPod // at Kill
+	keptErr error
+
 	isPaused, isTerminating, isKilled bool
 }
 
-// StartReplica starts the controller in new Pods. Its error is a protocol.Failure for a container that cannot be
+// StartReplica starts the controller. Its error is a protocol.Failure for a container that cannot be
 // created. If that container follows an init container, the error goes to Run.Fail instead.
 func (k *Kubelet) StartReplica(spec ReplicaSpec) (*Replica, error) {
 	r := &Replica{kubelet: k, spec: spec}
 	k.replicas = append(k.replicas, r)
-	for _, one := range spec.Pods {
-		if err := r.addPod(one); err != nil {
+	for i, one := range spec.Pods {
+		var kept *protocol.OwnPod
+		if len(spec.Kept) > 0 {
+			kept = spec.Kept[i]
+		}
+		if err := r.addPod(one, kept); err != nil {
 			r.Kill()
 			return nil, err
 		}
@@ -113,7 +122,44 @@ func (k *Kubelet) NoteControllerFiles() (haveChanged bool) {
 	return haveChanged
 }
 
-func (r *Replica) addPod(own ControllerPod) (err error) {
+// Kept returns the value of Snapshot.own_pods, also after Kill. It is empty if the Pods are as good as new.
+func (r *Replica) Kept() ([]*protocol.OwnPod, error) {
+	if r.isKilled {
+		return r.kept, r.keptErr
+	}
+	var all []*protocol.OwnPod
+	isNew := true
+	for _, p := range r.pods {
+		files, err := p.scratch.save()
+		if err != nil {
+			return nil, fmt.Errorf("saving the controller's emptyDir: %w", err)
+		}
+		all = append(all, &protocol.OwnPod{Initialized: p.initialized, Files: files})
+		isNew = isNew && p.initialized == 0 && files == ""
+	}
+	if isNew {
+		return nil, nil
+	}
+	return all, nil
+}
+
+// ChangedFiles returns the paths in the emptyDir volumes that have changed since its last call, or that of Kept.
+func (r *Replica) ChangedFiles() (all []string, err error) {
+	if r.isKilled {
+		return nil, nil
+	}
+	for _, p := range r.pods {
+		paths, err := p.scratch.changes()
+		if err != nil {
+			return nil, fmt.Errorf("reading the controller's emptyDir: %w", err)
+		}
+		all = append(all, paths...)
+	}
+	return all, nil
+}
+
+// addPod takes nil for a new Pod.
+func (r *Replica) addPod(own ControllerPod, kept *protocol.OwnPod) (err error) {
 	k := r.kubelet
 	k.starts++
 	p := &pod{
@@ -125,8 +171,13 @@ func (r *Replica) addPod(own ControllerPod) (err error) {
 	}
 	p.init = p.containersFor(p.spec.Spec.InitContainers, own.Processes)
 	p.main = p.containersFor(p.spec.Spec.Containers, own.Processes)
+	p.scratch, p.initialized = newScratch(p), kept.GetInitialized()
 	r.pods = append(r.pods, p)
-	return r.start(p.all())
+	if err := p.scratch.restore(kept.GetFiles()); err != nil {
+		return fmt.Errorf("restoring the controller's emptyDir: %w", err)
+	}
+	hasSucceeded := func(c *container) bool { return !c.isSidecar() && slices.Contains(p.init[:p.initialized], c) }
+	return r.start(slices.DeleteFunc(p.all(), hasSucceeded))
 }
 
 // containersFor omits the simulated containers, and repeats a container that has several processes.
@@ -149,7 +200,7 @@ func (r *Replica) start(containers []*container) error {
 	for i, c := range containers {
 		in := &instance{container: c}
 		c.instance = in
-		if err := in.launch(); err != nil {
+		if err := c.pod.scratch.prepare(in.launch); err != nil {
 			if _, isExplained := errors.AsType[*protocol.Failure](err); isExplained {
 				return err
 			}
@@ -183,6 +234,7 @@ func (r *Replica) follow(in *instance, later []*container) {
 		return
 	}
 	in.kill()
+	c.pod.initialized = uint32(slices.Index(c.pod.init, c) + 1)
 	if err := r.start(later); err != nil {
 		r.kubelet.run.Fail(err)
 		return
@@ -246,11 +298,12 @@ func (r *Replica) Terminate() {
 	}
 }
 
-// Kill ends all containers, and discards their files apart from persistent volumes. It may be repeated.
+// Kill ends all containers, and discards their files apart from persistent volumes and Kept. It may be repeated.
 func (r *Replica) Kill() {
 	if r.isKilled {
 		return
 	}
+	r.kept, r.keptErr = r.Kept()
 	r.isKilled = true
 	for _, in := range r.started {
 		in.kill()

@@ -23,6 +23,9 @@ import (
 // lastingDir holds a directory for each volume that outlives its Pods, and that of the clients.
 const lastingDir = "lasting"
 
+// volumesDir, in the directory of a Pod, holds one for each volume that ends with the Pod.
+const volumesDir = "volumes"
+
 // volume is a directory that the containers of a Pod mount.
 type volume struct {
 	spec  core.Volume
@@ -93,8 +96,12 @@ func (v *volume) isFile() bool {
 // See: https://kubernetes.io/docs/concepts/storage/ephemeral-volumes/
 func endsWithPod(s core.VolumeSource) bool {
 	isProjected := s.ConfigMap != nil || s.Secret != nil || s.DownwardAPI != nil || s.Projected != nil
-	isScratch := s.EmptyDir != nil || s.Ephemeral != nil || s == core.VolumeSource{}
-	return isProjected || isScratch || s.CSI != nil || s.Image != nil
+	return isProjected || isScratch(s) || s.CSI != nil || s.Image != nil
+}
+
+// isScratch reports whether a volume is empty in a new Pod, and keeps its files when a container restarts.
+func isScratch(s core.VolumeSource) bool {
+	return s.EmptyDir != nil || s.Ephemeral != nil || s == core.VolumeSource{}
 }
 
 // storageName identifies the storage of an inline volume, such as an NFS export. Its readers and writers get
@@ -144,7 +151,7 @@ func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured
 	case spec.HostPath != nil:
 		return k.makeDirectory(lastingDir, "node")
 	case endsWithPod(spec.VolumeSource):
-		return k.makeDirectory("pods", p.id, "volumes", spec.Name)
+		return k.makeDirectory("pods", p.id, volumesDir, spec.Name)
 	}
 	name, err := storageName(spec.VolumeSource)
 	if err != nil {

@@ -137,6 +137,7 @@ func (n *Network) NameHosts(names []string) error {
 	if err := n.openSecond(); err != nil {
 		return err
 	}
+	n.Router.Hostnames = nil
 	for replica, name := range names {
 		if n.Of(replica).SetHostname(name) == nil { // it may be too long
 			n.Router.Hostnames = append(n.Router.Hostnames, name)

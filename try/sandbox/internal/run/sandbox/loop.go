@@ -238,7 +238,7 @@ func (r *run) converge(isEarly bool) {
 		r.declineShortHorizon()
 		return
 	}
-	if r.origin() != nil && !r.isOver() { // the programs have gone on since the last change
+	if (r.saveOwnPods() || r.origin() != nil) && !r.isOver() { // the programs have gone on since the last change
 		r.Save()
 	}
 	if r.isOver() {

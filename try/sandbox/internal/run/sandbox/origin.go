@@ -68,7 +68,8 @@ func (r *run) checkGoal() {
 	if !r.check(err) {
 		return
 	}
-	reached.Hidden = goal.Hidden // the API server's own records have random UIDs
+	reached.Hidden = goal.Hidden   // the API server's own records have random UIDs
+	reached.OwnPods = goal.OwnPods // the next run restores these from goal
 	if parts := differingParts(reached, goal); len(parts) > 0 {
 		observed := fmt.Sprintf("its snapshot %d differs in %s", r.saves, strings.Join(parts, ", "))
 		r.stop(notRepeated(observed + differingLogLine(goal.Logs, reached.Logs, r.sandbox.snapshots.Blob)))

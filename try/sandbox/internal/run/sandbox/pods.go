@@ -50,12 +50,19 @@ func (c containers) Exec(pod, container string, command []string, stdin []byte) 
 }
 
 // RecordExternal implements proxy.Stubs. It also makes a crash point between a change to the controller's
-// persistent files and its next write. A controller may record "done" in a file before it does the work.
+// volumes and its next write. A controller may record "done" in a file before it does the work.
 func (c containers) RecordExternal() {
 	r := c.run
 	r.stubs.RecordExternal()
-	if !r.journal.HasChanges() && r.sandbox.kubelet.NoteControllerFiles() {
-		r.recordCrashPoint(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: "volume", Code: http.StatusOK})
+	record := func(where string) {
+		r.recordCrashPoint(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: where, Code: http.StatusOK})
+	}
+	switch {
+	case r.journal.HasChanges():
+	case r.sandbox.kubelet.NoteControllerFiles():
+		record("volume")
+	case r.hasNewPodFiles():
+		record("emptyDir")
 	}
 }
 

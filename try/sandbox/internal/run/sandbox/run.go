@@ -16,6 +16,7 @@ import (
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
@@ -43,6 +44,10 @@ type run struct {
 	state *protocol.Snapshot // the part of the state that is not in etcd
 	name  string             // ID of the snapshot after the last change
 	saves uint32             // counts the snapshots
+
+	lineage     deployment.Lineage
+	latest      map[int]*kubelet.Replica // the last start of each replica
+	fileChanges map[string]int           // see hasNewPodFiles
 
 	// The parts that act.
 	session  *proxy.Session
@@ -75,6 +80,7 @@ type run struct {
 	// See Ended.
 	longestWaitMs   []int64
 	hasSilentTimers bool
+	hasPodFiles     bool
 
 	// See Observations.
 	misses                      []*application.Miss
@@ -161,6 +167,9 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		return nil, err
 	}
 	state, staleVersion, err := s.enter(q)
+	if err == nil {
+		err = s.enterOwnPods(state, q.ReplacesPod)
+	}
 	if err != nil {
 		s.endWorld()
 		return nil, err
@@ -171,6 +180,7 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		sandbox: s, request: q, options: options, began: s.world.Now(), state: state, name: q.Snapshot,
 		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
 		commands: commands{}, faults: faults, missing: controllers.MissingFeatures{},
+		lineage: s.pods.Lineage(state.PodReplacements), latest: map[int]*kubelet.Replica{}, fileChanges: map[string]int{},
 	}
 	if s.hasImages() && s.opened != nil {
 		r.short = convergence.NewShortHorizon(s.horizon, s.opened.Campaign.Horizon != nil)
@@ -274,7 +284,9 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 	s := r.sandbox
 	var stored []*unstructured.Unstructured
 	for _, key := range r.state.Locks {
-		stored = append(stored, objects[key])
+		if o := objects[key]; o != nil && !r.lineage.IsInName(o) { // no process competes for the Lease of one Pod
+			stored = append(stored, o)
+		}
 	}
 	locks := election.NewLocks(s.network.Of(0).Hostname(), stored)
 	locks.Expect(r.request.Locks)
@@ -387,8 +399,16 @@ func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
 		r.replicas.Read() // the run must not wait for a first request
 		return absentProcess{}, nil
 	}
-	start := deployment.Start{Replica: l.Replica, Command: r.request.Command, Variables: r.request.Environment}
-	return s.startReplica(start, s.credentials, l.Output)
+	start := deployment.Start{
+		Replica: l.Replica, Command: r.request.Command, Variables: r.request.Environment,
+		Replacements: r.state.PodReplacements, Kept: r.keptBy(l.Replica),
+	}
+	replica, err := s.startReplica(start, s.credentials, l.Output)
+	if err != nil {
+		return nil, err
+	}
+	r.latest[l.Replica] = replica
+	return replica, nil
 }
 
 // end records the last changes of the external state, and kills all programs.
@@ -431,6 +451,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 		Restarts:        r.replicas.Restarts(),
 		WasPreempted:    s.world.WasPreempted,
 		HasSilentTimers: r.hasSilentTimers,
+		HasPodFiles:     r.hasPodFiles,
 		HorizonMs:       r.short.Length().Milliseconds(),
 	}
 	switch reason {

@@ -299,7 +299,7 @@ func (u *setUp) hideOwnPods() error {
 	if err := s.snapshots.Hide(func(o *unstructured.Unstructured) bool { return slices.Contains(own, o) }); err != nil {
 		return fmt.Errorf("hiding the controller's own Pods: %w", err)
 	}
-	if err := s.network.NameHosts(s.pods.Names()); err != nil {
+	if err := s.network.NameHosts(s.pods.Names(0)); err != nil {
 		return err
 	}
 	if s.network.Router != nil && s.kubelet.HasPrograms() {

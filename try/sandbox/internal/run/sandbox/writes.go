@@ -131,7 +131,8 @@ func needsRetry(w *protocol.WriteRecord) bool {
 
 // Save takes a snapshot.
 func (r *run) Save() {
-	r.state.Locks = r.journal.LockKeys()
+	r.state.Locks = r.lockKeys()
+	r.saveOwnPods()
 	r.saves++
 	r.sandbox.kubelet.NoteControllerFiles()
 	r.state.Origin = r.origin()
