@@ -147,5 +147,6 @@ def updates_in_place(app):
     container, = pod["spec"]["containers"]
     if container["image"] != image:
         patch(pod, spec={"containers": [{**container, "image": image}]})
-    is_updated = is_ready(pod) and pod["status"]["containerStatuses"][0]["image"] == image
+    resolved = "docker.io/library/" + image
+    is_updated = is_ready(pod) and pod["status"]["containerStatuses"][0]["image"] == resolved
     set_status(app, phase="Ready" if is_updated else "Updating")

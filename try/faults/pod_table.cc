@@ -162,6 +162,7 @@ Faults AtNewImages(const FaultAction& action, const PlanInput& input) {
   return faults;
 }
 
+bool NamesAContainer(const Fault& fault) { return !fault.container().empty(); }
 bool NamesAPod(const Fault& fault) { return !fault.pod().empty(); }
 bool NamesNoPod(const Fault& fault) { return fault.pod().empty(); }
 
@@ -176,6 +177,11 @@ constexpr auto kPodTable = [] {
        .moment = Trigger::AFTER_WRITE,
        .plan = AtCreatedPods,
        .has = FollowsPodCreation},
+      {.cell = {kDeleted, kAfterCreation},
+       .action = &kEvictedPod,
+       .moment = Trigger::BEFORE_STEP,
+       .plan = AtInitContainers,
+       .has = NamesAContainer},
       {.cell = {kDeleted, kWhileIdle},
        .action = &kEvictedPod,
        .moment = Trigger::WHILE_IDLE,

@@ -44,6 +44,13 @@ TEST(PodTableTest, ARolloutThatNamesAPodKeepsItFromStarting) {
   EXPECT_EQ(PodCellOf(fault).value().what, PodFailure::kNeverStarts);
 }
 
+TEST(PodTableTest, AnEvictionDuringAnInitContainerHasItsOwnCell) {
+  Fault fault = kEvictedPod.At(BeforeStep(0));
+  EXPECT_EQ(PodCellOf(fault).value().when, PodMoment::kAtStep);
+  fault.set_container("prepare");
+  EXPECT_EQ(PodCellOf(fault).value().when, PodMoment::kAfterCreation);
+}
+
 TEST(PodTableTest, ADeletedChildIsInTheTableOnlyIfItIsANewPod) {
   WriteTarget write;
   write.set_verb("create");

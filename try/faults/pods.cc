@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "try/faults/action.h"
 
 namespace try_ {
@@ -62,6 +63,28 @@ bool RunsForAWhile(const Object& pod, size_t creation, const PlanInput& input) {
     if (!started_ms && is_running) started_ms = writes[i].ms();
   }
   return false;
+}
+
+// Returns the init containers that are seen running in the Pod's step, in that order. Sidecars do
+// not count.
+std::vector<std::string> InitContainersOf(const Object& pod, size_t creation,
+                                          const PlanInput& input) {
+  const std::vector<WriteRecord>& writes = input.reference.writes;
+  std::vector<std::string> names;
+  for (size_t i = creation; i < writes.size() && writes[i].step() == writes[creation].step(); ++i) {
+    if (KindOf(writes[i]) != "/Pod" || writes[i].snapshot().empty()) continue;
+    const Object* now = input.snapshots.Get(writes[i].snapshot()).FindUid(pod.uid);
+    if (now == nullptr || now->Text("status.phase") != "Pending") break;
+    for (const auto& [path, value] : now->fields) {
+      absl::string_view name = path;
+      const bool is_running = absl::ConsumePrefix(&name, "status.initContainerStatuses[") &&
+                              absl::ConsumeSuffix(&name, "].started") && value.text == "true";
+      if (!is_running || absl::c_linear_search(names, name)) continue;
+      if (pod.Text(absl::StrCat("spec.initContainers[", name, "].restartPolicy")) != "Always")
+        names.emplace_back(name);
+    }
+  }
+  return names;
 }
 
 bool IsImage(const std::string& path) { return path.ends_with("].image"); }
@@ -195,6 +218,24 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
     Fault fault = action.At(BeforeStep(write.step()));
     fault.set_pod(PodPatternOf(input.snapshots.SubjectOf(write)));
     if (!absl::c_linear_search(faults, fault)) faults.push_back(fault);
+  }
+  return faults;
+}
+
+Faults AtInitContainers(const FaultAction& action, const PlanInput& input) {
+  Faults faults;
+  std::set<Subject> stems;
+  for (size_t i = 0; i < input.targets.size(); ++i) {
+    const Object* pod = PodCreatedBy(i, input);
+    if (pod == nullptr) continue;
+    const WriteRecord& write = input.reference.writes[i];
+    for (const std::string& container : InitContainersOf(*pod, i, input)) {
+      if (!stems.insert(pod->stem).second && !input.options.thorough) break;
+      Fault fault = action.At(BeforeStep(write.step()));
+      fault.set_pod(PodPatternOf(input.snapshots.SubjectOf(write)));
+      fault.set_container(container);
+      if (!absl::c_linear_search(faults, fault)) faults.push_back(fault);
+    }
   }
   return faults;
 }

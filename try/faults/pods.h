@@ -48,6 +48,10 @@ std::string OmittedVictims(const PlanInput& input);
 enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs, kRunningForAWhile };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
+// Returns a fault for the first init container of each Pod in which one runs, before the step that
+// creates the Pod. Of Pods whose names differ only in numbers, the first stands for all.
+Faults AtInitContainers(const FaultAction& action, const PlanInput& input);
+
 struct NewImage {
   std::string pod, image;  // As in Fault.
 };

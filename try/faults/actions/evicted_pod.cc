@@ -7,6 +7,8 @@ namespace try_ {
 namespace {
 
 std::string DescribeEviction(const Fault& fault) {
+  if (!fault.container().empty())
+    return "Pod $pod $stage is evicted during its init container $container";
   if (fault.trigger().moment() == Trigger::BEFORE_STEP)
     return "Pod $pod $stage is evicted while it runs";
   if (fault.trigger().moment() != Trigger::START) return "Pod $pod is evicted after $write";

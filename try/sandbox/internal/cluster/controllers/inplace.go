@@ -40,7 +40,8 @@ func resizeNeedsRestart(w *state, pod *object, container any) bool {
 // mustRestart reports whether a container that has started is to be replaced. No restartPolicy prevents that.
 func mustRestart(w *state, pod *object, container any) bool {
 	status := statusOf(pod, container)
-	return text(status, "containerID") != "" && text(status, "image") != text(container, "image") || resizeNeedsRestart(w, pod, container)
+	image, _ := ResolveImage(text(container, "image"))
+	return text(status, "containerID") != "" && text(status, "image") != image || resizeNeedsRestart(w, pod, container)
 }
 
 // isChangedInPlace reports whether a container of a running Pod differs from the Pod's spec.

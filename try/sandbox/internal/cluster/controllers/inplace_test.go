@@ -29,7 +29,7 @@ func TestANewImageRestartsOnlyItsContainer(t *testing.T) {
 status:
   containerStatuses:
   - {ready: true, restartCount: 0, state: {running: {startedAt: '2026-01-01T00:00:10Z'}}}
-  - image: new
+  - image: docker.io/library/new:latest
     ready: %t
     restartCount: 1
     state: {running: {startedAt: '2026-01-01T00:00:20Z'}}

@@ -78,8 +78,9 @@ type Options struct {
 	// OnDeadline, if not nil, receives each future time at which a controller may have work.
 	OnDeadline func(time.Time)
 
-	// PodPeriod is the time that a scheduled Pod takes to run, that its probes then take to succeed,
-	// and that its containers take to terminate. It is rounded down to seconds, as timestamps are.
+	// PodPeriod is the time that a scheduled Pod takes to run, that each init container takes,
+	// that its probes take to succeed, and that its containers take to terminate. It is rounded
+	// down to seconds, as timestamps are.
 	// A simulated Pod that runs to completion does so in periodsOfWork of them.
 	PodPeriod time.Duration
 

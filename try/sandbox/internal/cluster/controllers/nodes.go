@@ -160,6 +160,21 @@ func (missing *input) waitingState(namespace string) fields {
 	return fields{"waiting": fields{"reason": "CreateContainerConfigError", "message": message}}
 }
 
+// volumesToMount returns the volumes that the kubelet has yet to set up. It skips those that no container uses.
+// See: GetPodVolumeNames in pkg/volume/util/util.go of Kubernetes.
+func volumesToMount(pod *object) []any {
+	if isInitializing(pod) {
+		return nil
+	}
+	used := map[string]bool{}
+	for _, container := range slices.Concat(list(pod.spec, "initContainers"), list(pod.spec, "containers")) {
+		for _, use := range slices.Concat(list(container, "volumeMounts"), list(container, "volumeDevices")) {
+			used[text(use, "name")] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(list(pod.spec, "volumes")), func(volume any) bool { return !used[text(volume, "name")] })
+}
+
 // missingInput returns the first input that a Pod's containers need and lack, or nil.
 func missingInput(w *state, pod *object) (missing *input) {
 	need := func(kind schema.GroupKind, from fields, key string) {
@@ -173,7 +188,7 @@ func missingInput(w *state, pod *object) (missing *input) {
 			missing = &input{kind: kind, name: name, key: key}
 		}
 	}
-	for _, volume := range list(pod.spec, "volumes") {
+	for _, volume := range volumesToMount(pod) {
 		need(secretKind, part(volume, "secret"), "secretName")
 		need(configMapKind, part(volume, "configMap"), "name")
 		for _, source := range list(volume, "projected", "sources") {

@@ -43,7 +43,7 @@ func hasWorked(w *state, pod *object) bool {
 // hasStopped reports whether the containers of a terminating Pod have exited, or have been killed at
 // the end of the grace period. That end is the Pod's deletionTimestamp.
 func hasStopped(w *state, pod *object) bool {
-	if phase(pod) != "Running" {
+	if phase(pod) != "Running" && !isInitializing(pod) {
 		return true
 	}
 	grace := number(0, pod.metadata, "deletionGracePeriodSeconds")

@@ -77,7 +77,7 @@ func TestATerminatingPodLastsAtMostItsGracePeriod(t *testing.T) {
 		"terminationGracePeriodSeconds: 3":                {3},
 		"volumes: [{name: v, secret: {secretName: no1}}]": nil, // it has no containers
 	} {
-		s := newTimedStore(t, podWith(spec))
+		s := newTimedStore(t, podMounting(spec))
 		s.settleOverTime(s.do)
 		s.remove("Pod/default/one")
 		if got := s.settleOverTime(s.do); !slices.Equal(got, want) {

@@ -18,6 +18,14 @@ metadata: {name: one, namespace: default}
 spec: {containers: [{name: main, image: 'main:1'}], ` + spec + `}`
 }
 
+// podMounting is podWith for a container that mounts the volume "v", if spec has one.
+func podMounting(spec string) string {
+	if !strings.Contains(spec, "volumes: [{name: v,") {
+		return podWith(spec)
+	}
+	return strings.Replace(podWith(spec), "name: main,", "name: main, volumeMounts: [{name: v, mountPath: /v}],", 1)
+}
+
 // imageIs matches Pods by container image.
 func imageIs(image string) func(*unstructured.Unstructured) bool {
 	return func(pod *unstructured.Unstructured) bool {
@@ -189,7 +197,7 @@ status: {conditions: [{type: example.com/open, status: 'True'}]}`,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s := newStore(t, podWith(test.spec))
+			s := newStore(t, podMounting(test.spec))
 			s.settle()
 			if pod := newObject(&unstructured.Unstructured{Object: s.one("Pod/")}); ready(pod) {
 				t.Error("Pod is ready without its dependency: got true, want false")
@@ -205,7 +213,7 @@ status: {conditions: [{type: example.com/open, status: 'True'}]}`,
 			}
 		})
 	}
-	s := newStore(t, podWith("volumes: [{name: v, configMap: {name: none, optional: true}}]"))
+	s := newStore(t, podMounting("volumes: [{name: v, configMap: {name: none, optional: true}}]"))
 	s.settle()
 	s.expect("Pod/", "status: {phase: Running}")
 }

@@ -156,13 +156,20 @@ func (a *clusterFault) awaitsOneOffPod() bool {
 	return a.fault.Trigger.GetMoment() == protocol.Trigger_BEFORE_STEP && a.fault.Pod != "" && a.impact == nil && a.whySkipped == ""
 }
 
-// oneOffTarget returns the awaited Pod once it runs and its Job has reported that. Otherwise it returns nil.
+// oneOffTarget returns the awaited Pod once it runs and its Job has reported that. Otherwise it returns nil. With
+// Fault.container, the Pod may be of any kind, and that init container must run.
 func (a *clusterFault) oneOffTarget() *unstructured.Unstructured {
 	if !a.awaitsOneOffPod() || a.BuiltIn.IsPending() {
 		return nil
 	}
+	runs := func(pod *unstructured.Unstructured) bool {
+		if a.fault.Container != "" {
+			return controllers.RunsInitContainer(pod, a.fault.Container)
+		}
+		return controllers.IsRunning(pod) && controllers.HasInitialized(pod) && !controllers.RunsForever(pod)
+	}
 	for _, pod := range a.pods() {
-		if a.matches(pod) && controllers.IsRunning(pod) && !controllers.RunsForever(pod) {
+		if a.matches(pod) && runs(pod) {
 			return pod
 		}
 	}

@@ -7,7 +7,8 @@ import (
 )
 
 // evictedPod evicts the Pod that Fault.pod and Fault.pod_index name. At the START, the controller then stays down
-// for Fault.seconds. BEFORE_STEP, it waits until a one-off Pod of that name runs.
+// for Fault.seconds. BEFORE_STEP, it waits until a one-off Pod of that name runs, or the init container
+// Fault.container of any such Pod.
 type evictedPod struct{ clusterFault }
 
 func (a *evictedPod) inject(*proxy.Write) {

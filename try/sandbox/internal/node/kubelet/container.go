@@ -12,6 +12,7 @@ import (
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -217,7 +218,7 @@ func (c *container) status() core.ContainerStatus {
 		}
 		return status
 	}
-	status.ImageID = c.spec.Image
+	status.Image, status.ImageID = controllers.ResolveImage(c.spec.Image)
 	status.ContainerID = fmt.Sprintf("containerd://%x", sha256.Sum256(fmt.Append(nil, c.pod.spec.UID, c.spec.Name, c.restarts)))
 	if c.previous != nil {
 		status.LastTerminationState = core.ContainerState{Terminated: c.previous.end}

@@ -74,7 +74,8 @@ func (p *pod) describeStub(report *controllers.Report) {
 	report.IsInitialized, report.Containers = true, nil
 	for i, spec := range p.spec.Spec.Containers {
 		status := stub
-		status.Name, status.Image, status.ImageID = spec.Name, spec.Image, spec.Image
+		status.Name = spec.Name
+		status.Image, status.ImageID = controllers.ResolveImage(spec.Image)
 		if stored := p.spec.Status.ContainerStatuses; i < len(stored) && stored[i].RestartCount == status.RestartCount {
 			status.ContainerID = stored[i].ContainerID
 		}
