@@ -20,6 +20,7 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "base/nearest.h"
+#include "base/sha256.h"
 #include "base/status_macros.h"
 #include "gate/order.h"
 #include "gate/progress.h"
@@ -108,9 +109,24 @@ absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
   return names;
 }
 
+// A replay has no goals. Without them, a schedule outlives the names that its scenario must reach.
+absl::StatusOr<model::LoadedScenario> EmbeddedScenarioOf(const engine::Schedule& schedule) {
+  std::vector<std::string> lines = schedule.scenario_lines;
+  for (std::string& line : lines) {
+    for (const char* goal : {"reaches: \"", "rules: \"", "writes: \""}) {
+      if (line.starts_with(goal) && absl::c_count(line, '"') == 2 && line.ends_with('"'))
+        line.clear();
+    }
+  }
+  ASSIGN_OR_RETURN(model::LoadedScenario scenario,
+                   model::ScenarioFromLines(schedule.scenario, std::move(lines)));
+  scenario.lines = schedule.scenario_lines;
+  scenario.sha256 = base::Sha256Hex(absl::StrJoin(scenario.lines, "\n"));
+  return scenario;
+}
+
 absl::StatusOr<model::LoadedScenario> LoadScenarioOf(const engine::Schedule& schedule) {
-  if (!schedule.scenario_lines.empty())
-    return model::ScenarioFromLines(schedule.scenario, schedule.scenario_lines);
+  if (!schedule.scenario_lines.empty()) return EmbeddedScenarioOf(schedule);
   const std::filesystem::path path = schedule.scenario;
   if (path.is_absolute()) return model::LoadScenario(schedule.scenario);
   return model::LoadNamedScenario(base::Root() + "/scenarios", path.stem().string());

@@ -542,8 +542,7 @@ TEST(ReplayTest, LocatesUnknownNames) {
   BadSchedule("scenario.schedule", good.With(scenario, unknown))
       .IsRefused(scenario, "expected a scenario");
   const size_t violates = good.Of("violates: ");
-  for (const char* what :
-       {"withdrawal-is-wide: nothing", "nonsense", "unmarked-apply-has-no-job and more"}) {
+  for (const char* what : {"nonsense", "unmarked-apply-has-no-job and more"}) {
     BadSchedule("violates.schedule", good.With(violates, absl::StrCat("violates: '", what, "'")))
         .IsRefused(violates, "expected a property");
   }

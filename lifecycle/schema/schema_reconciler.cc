@@ -25,6 +25,7 @@
 #include "lifecycle/schema/proof.h"
 #include "lifecycle/schema/rotation.h"
 #include "lifecycle/schema/suspension.h"
+#include "lifecycle/schema/upgrade.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -103,6 +104,7 @@ dispatch::StepResult PassGates(Pass& pass) {
 
 // Runs the steps of a pass in priority order. Every read of the schema applies refuse-newer-state.
 PassResult RunPass(Pass& pass) {
+  RETURN_IF_ERROR(UpgradeStatus(pass));
   if (pass.status().has_pending_lock_release()) {
     pass.client().Journal("release-what-is-owed-first");
     return NowOr(pass.PerformRelease());

@@ -39,6 +39,8 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   void Put(T object) {
     Store(std::make_shared<T>(std::move(object)));
   }
+  // The same for an object of any kind.
+  void Store(std::shared_ptr<google::protobuf::Message> object);
   // Returns a stored object. Aborts when there is none.
   template <class T>
   const T& At(const std::string& namespace_, const std::string& name) const {
@@ -100,7 +102,6 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
 
  private:
   const google::protobuf::Message& Find(const api::Key& key) const;
-  void Store(std::shared_ptr<google::protobuf::Message> object);
   api::Response HandleRead(const api::ReadCall& call) const;
   api::Response HandleLog(const api::LogCall& call) const;
   api::Response Write(const api::Request& request);

@@ -9,9 +9,12 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "base/command.h"
 #include "base/sha256.h"
@@ -28,6 +31,8 @@ namespace {
 
 using google::protobuf::TextFormat;
 using schedule::Schedule;
+
+constexpr uint32_t kVersionOfSchedules = 1;
 
 // See: https://protobuf.dev/reference/protobuf/textformat-spec/#header
 std::string ScheduleHeader() {
@@ -49,6 +54,7 @@ std::string ScheduleDigest(Schedule schedule) {
 }
 
 std::string PrintWithDigest(Schedule schedule) {
+  schedule.set_version(kVersionOfSchedules);
   schedule.set_sha256(ScheduleDigest(schedule));
   return ScheduleHeader() + PrintFields(schedule);
 }
@@ -142,12 +148,46 @@ void SetTriggers(const reports::ShardFinding& finding, Schedule& schedule) {
   }
 }
 
+// Returns the version that a text declares. A later format may have fields that this one lacks.
+uint32_t VersionIn(const std::string& text) {
+  uint32_t version = 1;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    if (absl::ConsumePrefix(&line, "version:") && absl::SimpleAtoi(line, &version)) return version;
+  }
+  return 1;
+}
+
+// Removes the values of a rule's key that are no longer defined, and so match no difference.
+// Returns whether the key has lost all of its values.
+bool DropUndefinedValues(int number, google::protobuf::RepeatedPtrField<std::string>& values) {
+  if (values.empty()) return false;
+  const std::vector<std::string> defined =
+      config::ChoicesOf(*config::Match::descriptor()->FindFieldByNumber(number));
+  const auto is_gone = [&](const std::string& one) { return !absl::c_linear_search(defined, one); };
+  values.erase(std::remove_if(values.begin(), values.end(), is_gone), values.end());
+  return values.empty();
+}
+
+// A schedule contains the project's rules as they were when it was saved.
+void UpgradeRules(config::Campaign& campaign) {
+  for (int at = campaign.rules_size(); at-- > 0;) {
+    config::Match& match = *campaign.mutable_rules(at)->mutable_match();
+    if (DropUndefinedValues(config::Match::kCheckFieldNumber, *match.mutable_check()) ||
+        DropUndefinedValues(config::Match::kWhenFieldNumber, *match.mutable_when()))
+      campaign.mutable_rules()->DeleteSubrange(at, 1);
+  }
+}
+
 absl::StatusOr<Schedule> ParseWithLocations(const std::string& text, const std::string& file,
                                             TextFormat::ParseInfoTree& locations) {
   if (!text.starts_with(ScheduleHeader())) {
     return ErrorAtLine(file, 1,
                        absl::StrCat("expected the two header lines of a schedule of `try`; see ",
                                     Schedule::descriptor()->file()->name()));
+  }
+  if (const uint32_t version = VersionIn(text); version != kVersionOfSchedules) {
+    return base::UsageError(file, ": expected schedule version ", kVersionOfSchedules, ", got ",
+                            version, "; replay it with the Stopgap that has saved it");
   }
   // A truncated line would explain a syntax error, so it is reported first.
   const int last_line = engine::LineAt(text, text.size());
@@ -174,6 +214,7 @@ absl::StatusOr<ScheduleFile> ParseAndValidate(const std::string& text, const std
   ASSIGN_OR_RETURN(Schedule schedule, ParseWithLocations(text, file, locations));
   if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
   const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
+  UpgradeRules(*schedule.mutable_campaign());
   prepare(*schedule.mutable_campaign());
   ExpandNames(environment, *schedule.mutable_runs());
   const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(

@@ -41,6 +41,27 @@ TEST(ScheduleFileTest, BeginsWithTheHeaderByWhichReplayRecognizesIt) {
                                   "# proto-message: try_.schedule.Schedule\n"));
 }
 
+TEST(ScheduleFileTest, HasAVersionAndRejectsAnotherOne) {
+  const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
+  EXPECT_THAT(text, testing::HasSubstr("\nversion: 1\n"));
+  EXPECT_THAT(ScheduleErrorWith("sha256", "new_field: 1\nversion: 2\nsha256"),
+              testing::StartsWith("f: expected schedule version 1, got 2"));
+}
+
+TEST(ScheduleFileTest, DropsTheValuesOfRulesThatAreGone) {
+  const std::string rules = R"(
+      rules { match { field: "a" when: ["gone", "varies"] } action: "ignore" reason: "kept" }
+      rules { match { field: "a" when: "gone" } action: "ignore" reason: "never matches" }
+      rules { match { check: "gone" } action: "warn" reason: "never matches" }
+      states_max)";
+  const config::Campaign campaign =
+      ParseSchedule(absl::StrReplaceAll(kScheduleText, {{"states_max", rules}}), "f")
+          .value()
+          .settings.campaign;
+  ASSERT_EQ(campaign.rules_size(), 1);
+  EXPECT_THAT(campaign.rules(0).match().when(), testing::ElementsAre("varies"));
+}
+
 TEST(ScheduleFileTest, NoticesAnEditedValueButNotAComment) {
   const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
   EXPECT_FALSE(ParseSchedule(text + "# A comment.\n", "f").value().is_edited);

@@ -694,6 +694,7 @@ spec:
                         controllerStateVersion: {type: integer, format: int64}
                         ptahVersion: {type: string}
                         runnerImage: {type: string}
+                    failure: {type: string}
                     connectsAsSpecified: {type: boolean}
                 pendingLockRelease:
                   type: object

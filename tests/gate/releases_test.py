@@ -1,0 +1,38 @@
+"""Replays the schedules that the gate of earlier releases has stored."""
+
+import hashlib
+import json
+import re
+
+import pytest
+
+from support import releases
+
+
+def steps_of(gate, schedule):
+    """Replays the schedule, and returns its JSON report's steps."""
+    done = gate.call("replay", schedule, "--json=replay.json")
+    assert done.returncode == 0, done.stdout + done.stderr
+    return json.loads((gate.directory / "replay.json").read_text())["replay"]["timeline"]["steps"]
+
+
+@releases.each
+@pytest.mark.parametrize("name", ("gate", "gate-regression", "gate-with-scenario"))
+def test_each_step_of_a_stored_schedule_is_replayed(gate, release, name):
+    schedule = release / f"{name}.schedule"
+    count = int(re.search(r"step_count: (\d+)", schedule.read_text())[1])
+    assert len(steps_of(gate, schedule)) >= count
+
+
+def test_a_stored_schedule_outlives_its_goals_and_its_property(gate):
+    text = (releases.DIRECTORIES[0] / "gate-with-scenario.schedule").read_text()
+    goals = ['reaches: "verdict adopt"', 'rules: "pause-a-suspended-proof"']
+    lines = goals + [json.loads(line) for line in re.findall(r"scenario_line: (.*)", text)]
+    text = text.replace("scenario_line:", "".join(
+        f"scenario_line: {json.dumps(goal)}\n" for goal in goals) + "scenario_line:", 1)
+    text = re.sub(r"[0-9a-f]{64}", hashlib.sha256("\n".join(lines).encode()).hexdigest(), text)
+    text = re.sub(r'violates: "[\w-]+', 'violates: "failed-release-waits', text)
+    (gate.directory / "old.schedule").write_text(text)
+    output = gate.run(0, "replay", "old.schedule")
+    assert "holds now: every property" in output
+    assert "has changed" not in output
