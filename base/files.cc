@@ -2,19 +2,23 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <system_error>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 
 namespace base {
@@ -77,6 +81,61 @@ class ScopedSignalBlock {
   sigset_t before_;
 };
 
+// Returns the file to which symbolic links lead. It need not exist.
+std::filesystem::path TargetOf(std::filesystem::path path) {
+  constexpr int kLinksMax = 40;  // As in Linux.
+  std::error_code error;
+  for (int links = 0; links < kLinksMax && std::filesystem::is_symlink(path, error); ++links)
+    path = path.parent_path() / std::filesystem::read_symlink(path, error);
+  return path;
+}
+
+// Returns `bytes` with CRLF if each line of the existing file ends so.
+std::string WithLineEndsOf(const std::string& file, const std::string& bytes) {
+  std::ifstream stream(file, std::ios::binary);
+  bool has_lines = false;
+  for (std::string line; std::getline(stream, line) && !stream.eof(); has_lines = true) {
+    if (!line.ends_with('\r')) return bytes;
+  }
+  return has_lines ? absl::StrReplaceAll(bytes, {{"\r\n", "\r\n"}, {"\n", "\r\n"}}) : bytes;
+}
+
+// Writes and closes `descriptor`. Returns 0, or the errno of the first failure.
+int WriteAndClose(int descriptor, absl::string_view bytes) {
+  if (descriptor < 0) return errno;
+  const int error_number = WriteAll(descriptor, bytes) ? 0 : errno;
+  // Some file systems report a full disk only on close.
+  return close(descriptor) != 0 && error_number == 0 ? errno : error_number;
+}
+
+// Creates a file with the mode of `model`, and with its owner if this process may give files away.
+// Returns the descriptor, or -1.
+int CreateLike(const std::string& file, const std::string& model) {
+  struct stat before = {};
+  const bool exists = stat(model.c_str(), &before) == 0;
+  const int descriptor =
+      open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, exists ? 0600 : 0666);
+  if (descriptor < 0 || !exists) return descriptor;
+  if (fchown(descriptor, before.st_uid, before.st_gid) != 0)
+    std::ignore = fchown(descriptor, geteuid(), before.st_gid);
+  fchmod(descriptor, before.st_mode & 0777);
+  return descriptor;
+}
+
+// Returns 0 or an errno.
+int Replace(const std::filesystem::path& target, const std::string& bytes) {
+  std::error_code error;
+  if (std::filesystem::is_symlink(target, error)) return ELOOP;
+  const ScopedSignalBlock signal_block;
+  const std::string temporary = absl::StrCat(target.string(), ".", getpid(), ".part");
+  const std::string text = WithLineEndsOf(target, bytes);
+  int error_number = WriteAndClose(CreateLike(temporary, target), text);
+  if (error_number == 0 && std::rename(temporary.c_str(), target.c_str()) != 0)
+    error_number = errno;
+  if (error_number != 0) std::filesystem::remove(temporary, error);
+  return error_number;
+}
+
 }  // namespace
 
 absl::Status WriteFile(const std::string& file, const std::string& bytes) {
@@ -87,39 +146,17 @@ absl::Status WriteFile(const std::string& file, const std::string& bytes) {
     return NotWritten(file, errno);
   }
   if (path.has_parent_path()) std::filesystem::create_directories(path.parent_path(), error);
-  const bool special = IsSpecial(path);
   // Writing to a pipe can block forever, so it must stay interruptible.
-  std::optional<ScopedSignalBlock> signal_block;
-  if (!special) signal_block.emplace();
-  const std::string temporary = special ? file : absl::StrCat(file, ".", getpid(), ".part");
-  {
-    const int stream = open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-    const bool written = stream >= 0 && WriteAll(stream, bytes);
-    int error_number = errno;
-    // Some file systems report a full disk only on close.
-    if (stream >= 0 && close(stream) != 0 && written) {
-      error_number = errno;
-      std::filesystem::remove(temporary, error);
-      return NotWritten(file, error_number);
-    }
-    if (!written) {
-      if (!special) std::filesystem::remove(temporary, error);
-      return NotWritten(file, error_number);
-    }
-  }
-  if (special) return absl::OkStatus();
-  std::filesystem::rename(temporary, path, error);
-  if (error) {
-    const int error_number = error.value();
-    std::filesystem::remove(temporary, error);
-    return NotWritten(file, error_number);
-  }
-  return absl::OkStatus();
+  const int error_number = IsSpecial(path)
+                               ? WriteAndClose(open(file.c_str(), O_WRONLY | O_CLOEXEC), bytes)
+                               : Replace(TargetOf(path), bytes);
+  return error_number == 0 ? absl::OkStatus() : NotWritten(file, error_number);
 }
 
 absl::Status CheckWritableFile(const std::string& file) {
   std::error_code error;
-  const std::filesystem::path path(file);
+  const std::filesystem::path path =
+      IsSpecial(file) || DescriptorOf(file) ? std::filesystem::path(file) : TargetOf(file);
   const std::filesystem::path directory = path.has_parent_path() ? path.parent_path() : ".";
   if (!std::filesystem::is_directory(directory, error)) {
     return absl::NotFoundError(absl::StrCat(file, ": there is no directory ", directory.string()));

@@ -11,6 +11,7 @@
 namespace base {
 
 // Replaces `file` atomically by renaming a temporary file, creating parent directories as needed.
+// An existing file keeps its mode, its owner and CRLF line ends, and a symbolic link stays one.
 // Devices, pipes and paths such as /dev/stdout are written directly. Errors: Unknown.
 absl::Status WriteFile(const std::string& file, const std::string& bytes);
 

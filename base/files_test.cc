@@ -40,6 +40,40 @@ TEST(FilesTest, WritesThroughDescriptorLinks) {
   std::filesystem::remove_all(directory);
 }
 
+TEST(FilesTest, KeepsTheLinkTheModeAndTheLineEnds) {
+  namespace fs = std::filesystem;
+  const fs::path directory = testing::TempDir() + "/kept";
+  const fs::path target = directory / "shared/target", link = directory / "link";
+  const fs::perms mode = fs::perms::owner_read | fs::perms::owner_write | fs::perms::group_write;
+  fs::create_directories(target.parent_path());
+  fs::create_symlink("shared/target", directory / "inner");
+  fs::create_symlink("inner", link);
+  ASSERT_TRUE(WriteFile(link, "a\r\nb").ok());
+  fs::permissions(target, mode);
+
+  EXPECT_TRUE(WriteFile(link, "a\r\nb\nc\n").ok());
+
+  EXPECT_TRUE(fs::is_symlink(link));
+  EXPECT_EQ(fs::status(target).permissions(), mode);
+  EXPECT_EQ(ReadFile(target).value(), "a\r\nb\r\nc\r\n");
+  fs::remove_all(directory);
+}
+
+TEST(FilesTest, AddsNoCarriageReturnToAFileWithMixedLineEnds) {
+  const std::string file = testing::TempDir() + "/mixed";
+  ASSERT_TRUE(WriteFile(file, "a\r\nb\n").ok());
+  ASSERT_TRUE(WriteFile(file, "a\r\nb\nc\n").ok());
+  EXPECT_EQ(ReadFile(file).value(), "a\r\nb\nc\n");
+}
+
+TEST(FilesTest, RefusesALoopOfLinks) {
+  const std::string link = testing::TempDir() + "/loop";
+  std::filesystem::create_symlink("loop", link);
+  EXPECT_FALSE(WriteFile(link, "a").ok());
+  EXPECT_TRUE(std::filesystem::is_symlink(link));
+  std::filesystem::remove(link);
+}
+
 TEST(FilesTest, ComparesPathsThatDoNotExist) {
   EXPECT_TRUE(IsSameFile("missing", "./missing"));
   EXPECT_FALSE(IsSameFile("missing", "."));

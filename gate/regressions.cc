@@ -29,7 +29,41 @@ namespace gate {
 namespace {
 
 constexpr char kRegressionDirectory[] = "scenarios/regressions";
+// In the working directory of a user of the archive.
+constexpr char kOwnRegressionDirectory[] = "stopgap-gate-regressions";
 constexpr char kExtension[] = ".schedule";
+
+bool IsArchive() {
+  std::error_code error;
+  return std::filesystem::exists(base::Root() + "/THIRD_PARTY_NOTICES", error);
+}
+
+// Returns the path of a regression, or of their directory, from the name that reports give it.
+std::string PathOfRegression(const std::string& name) {
+  return name.starts_with(kOwnRegressionDirectory) ? name : absl::StrCat(base::Root(), "/", name);
+}
+
+bool WorksInsideArchive() {
+  std::error_code error;
+  const auto path = std::filesystem::relative(".", base::Root(), error);
+  return IsArchive() && !error && *path.begin() != "..";
+}
+
+absl::Status AddRegressionsIn(const char* name, std::vector<reports::RegressionReport>& all) {
+  const std::string directory = PathOfRegression(name);
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() != kExtension) continue;
+    reports::RegressionReport& regression = all.emplace_back();
+    regression.set_file(absl::StrCat(name, "/", at->path().filename().string()));
+    // The replay reports a file that cannot be read.
+    regression.set_sha256(base::Sha256Hex(base::ReadFile(at->path()).value_or("")));
+    regression.set_verdict(reports::kUndecided);
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(directory, ": ", error.message()));
+}
 
 // Returns the violations of a replay, in the form of those that a search finds.
 reports::ScenarioReport FailureOf(const std::string& path, const model::ReplayResult& replayed) {
@@ -59,7 +93,7 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
                                            const std::shared_ptr<model::Caches>& caches) {
   regression.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
   const absl::StatusOr<engine::ScheduleFile> file =
-      engine::LoadSchedule(absl::StrCat(base::Root(), "/", regression.file()));
+      engine::LoadSchedule(PathOfRegression(regression.file()));
   if (!file.ok()) {
     regression.set_text(std::string(file.status().message()));
     return regression;
@@ -168,6 +202,11 @@ const char* VerdictName(model::ReplayResult::Outcome outcome) {
   return reports::kDiverged;
 }
 
+std::string RegressionFileNamed(const std::string& name) {
+  return absl::StrCat(IsArchive() ? kOwnRegressionDirectory : kRegressionDirectory, "/", name,
+                      kExtension);
+}
+
 absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile& from,
                             const model::LoadedScenario& scenario,
                             const model::ReplayResult& result) {
@@ -175,8 +214,11 @@ absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile&
     return absl::InvalidArgumentError(absl::StrCat(
         "--save-regression: expected lowercase letters, digits and hyphens, got ", name));
   }
-  const std::string file =
-      absl::StrCat(base::Root(), "/", kRegressionDirectory, "/", name, kExtension);
+  if (WorksInsideArchive()) {
+    return absl::FailedPreconditionError(
+        "--save-regression: an upgrade replaces this directory; run the command in your own");
+  }
+  const std::string file = PathOfRegression(RegressionFileNamed(name));
   const bool rerecords = base::IsSameFile(file, from.file);
   if (result.outcome == model::ReplayResult::Outcome::kViolated) {
     return absl::FailedPreconditionError("cannot save a regression that still violates a property");
@@ -213,20 +255,9 @@ absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile&
 }
 
 absl::StatusOr<std::vector<reports::RegressionReport>> ListRegressions() {
-  const std::string directory = absl::StrCat(base::Root(), "/", kRegressionDirectory);
   std::vector<reports::RegressionReport> regressions;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
-       at.increment(error)) {
-    if (at->path().extension() != kExtension) continue;
-    reports::RegressionReport& regression = regressions.emplace_back();
-    regression.set_file(absl::StrCat(kRegressionDirectory, "/", at->path().filename().string()));
-    // The replay reports a file that cannot be read.
-    regression.set_sha256(base::Sha256Hex(base::ReadFile(at->path()).value_or("")));
-    regression.set_verdict(reports::kUndecided);
-  }
-  if (error && error != std::errc::no_such_file_or_directory)
-    return absl::FailedPreconditionError(absl::StrCat(directory, ": ", error.message()));
+  RETURN_IF_ERROR(AddRegressionsIn(kRegressionDirectory, regressions));
+  if (IsArchive()) RETURN_IF_ERROR(AddRegressionsIn(kOwnRegressionDirectory, regressions));
   absl::c_sort(regressions, HasEarlierFile);
   return regressions;
 }

@@ -24,6 +24,10 @@ std::string MessageOf(model::Property property, const engine::Timeline& timeline
 // Returns "holds", "violated" or "diverged".
 const char* VerdictName(model::ReplayResult::Outcome outcome);
 
+// Returns the file of a new regression as reports name it. It is in scenarios/regressions/ of a
+// checkout, or else in the working directory, because an upgrade replaces an archive.
+std::string RegressionFileNamed(const std::string& name);
+
 // Saves the replay of `from` as scenarios/regressions/NAME.schedule, with the faults of `from`. If
 // `from` is that file, it is re-recorded, even if it diverged. A `scenario` from outside scenarios/
 // is stored in the regression. Errors: InvalidArgument for a bad name; FailedPrecondition if the

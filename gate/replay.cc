@@ -159,7 +159,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   // Such a step may be a fault as a whole, which the schedule does not tell.
   for (const size_t step : result.skipped)
     std::printf("left out step %zu: %s\n", step, file.schedule.path.entries[step].step.c_str());
-  std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
+  std::printf("saved as %s\n", RegressionFileNamed(options.save_regression).c_str());
   return base::FinalExitCode(base::kExitOk, written);
 }
 

@@ -70,7 +70,8 @@ absl::StatusOr<Result> ParseResult(const std::string& json) {
 }
 
 absl::StatusOr<Result> ReadResult(const std::string& file) {
-  ASSIGN_OR_RETURN(const std::string json, base::ReadFile(file));
+  ASSIGN_OR_RETURN(const std::string saved, base::ReadFile(file));
+  const std::string json = absl::StrReplaceAll(saved, {{"\r\n", "\n"}});
   absl::StatusOr<Result> result = ParseResult(json);
   if (!result.ok()) {
     return absl::InvalidArgumentError(

@@ -33,10 +33,20 @@ def test_the_gate_runs_without_root(root, directory):
              "VIOLATION 1"),
             ("merge 1", "VIOLATION 1"),
             ("replay schedules/latest/1.schedule", "violated: "),
+            (f"replay {root}/scenarios/regressions/policy-loses-its-key.schedule "
+             "--save-regression own", "saved as stopgap-gate-regressions/own.schedule"),
             ("replay schedules/latest/1.schedule --live", "only in a source checkout")):
         run = subprocess.run([root / "stopgap", *arguments.split()], cwd=directory, env={},
                              text=True, check=False, capture_output=True, **try_setup.NOBODY)
         assert expected in run.stdout + run.stderr
+
+
+def test_no_regression_is_saved_in_the_archive(root):
+    run = subprocess.run(
+        ["./stopgap", "replay", "scenarios/regressions/policy-loses-its-key.schedule",
+         "--save-regression=own"], cwd=root, env={}, text=True, check=False, capture_output=True)
+    assert (run.returncode, "run the command in your own" in run.stderr) == (2, True)
+    assert list(root.rglob("own.schedule")) == []
 
 
 def test_has_the_notices_of_its_libraries(root):
