@@ -12,6 +12,7 @@
 #include "base/component.h"
 #include "base/status_macros.h"
 #include "cli/commands.h"
+#include "engine/saved_text.h"
 #include "engine/schedule.h"
 
 namespace cli {
@@ -82,10 +83,9 @@ absl::Status CheckRegularFile(const std::string& file, const char* expected) {
 
 // A schedule's first line names its proto file, as is usual for the text format.
 bool IsScheduleOfTry(const std::string& file) {
-  constexpr absl::string_view kHeader = "# proto-file: try/";
-  std::string start(kHeader.size(), '\0');
+  std::string start(64, '\0');
   std::ifstream(file).read(start.data(), static_cast<std::streamsize>(start.size()));
-  return start == kHeader;
+  return engine::PlainText(start).starts_with("# proto-file: try/");
 }
 
 bool HasScheduleOfTry(const std::string& directory) {

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "engine/saved_text.h"
 #include "engine/schedule.pb.h"
 #include "engine/text_errors.h"
 
@@ -160,6 +161,8 @@ absl::StatusOr<ScheduleFile> ParseSchedule(absl::string_view text, absl::string_
   if (text.size() > kScheduleBytesMax) {
     return read.Expected(1, absl::StrCat("at most ", kScheduleBytesMax, " bytes"));
   }
+  const std::string plain = PlainText(text);
+  text = plain;
   const std::string version = absl::StrCat("schedule version ", kScheduleVersion);
   if (absl::StartsWith(text, "stopgap schedule 1")) {
     return read.Expected(1, version + ", got the obsolete version 1; record the schedule again");
@@ -173,8 +176,9 @@ absl::StatusOr<ScheduleFile> ParseSchedule(absl::string_view text, absl::string_
                          absl::StrCat(version, ", got ", proto.version()));
   }
   const size_t last_line = static_cast<size_t>(LineAt(text, text.size()));
-  if (proto.has_version() && !absl::EndsWith(text, "\n")) {
-    return read.Expected(last_line, "a final newline: the file is truncated");
+  if (!parsed.ok() && proto.has_version() && !absl::StrContains(text, "step_count:") &&
+      !absl::EndsWith(text, "\n")) {
+    return read.Expected(last_line, "step_count: the file is truncated");
   }
   RETURN_IF_ERROR(parsed);
   if (!proto.has_version()) return read.Expected(1, version);

@@ -118,7 +118,7 @@ TEST(ScheduleTest, ReportsTheLineOfAnInvalidField) {
   EXPECT_EQ(ErrorWith("initial: 0", "initial: -1"), "f:9: expected integer, got: -");
   EXPECT_EQ(ErrorWith("step_count: 4", "step_count: 5"), "f:14: expected step_count 4, got 5");
   EXPECT_EQ(ErrorWith("step_count: 4\n", ""), "f:14: expected step_count: the file is truncated");
-  EXPECT_EQ(ErrorWith("_count: 4\n", ""), "f:14: expected a final newline: the file is truncated");
+  EXPECT_EQ(ErrorWith("_count: 4\n", ""), "f:14: expected step_count: the file is truncated");
   EXPECT_EQ(ErrorWith("count: 4\n", "count: 4\nversion: 2\n"), "f:15: expected version only once");
 }
 
@@ -140,9 +140,16 @@ TEST(ScheduleTest, SkipsReservedFields) {
 
 TEST(ScheduleTest, RejectsEveryTruncation) {
   const std::string whole = kExampleText;
-  for (size_t size = 0; size < whole.size(); ++size) {
+  for (size_t size = 0; size < whole.size() - 1; ++size) {
     EXPECT_NE(ErrorOf(whole.substr(0, size)), "") << size;
   }
+}
+
+TEST(ScheduleTest, ReadsAFileAsWindowsSavesIt) {
+  std::string saved = absl::StrReplaceAll(kExampleText, {{"\n", "\r\n"}});
+  saved = "\xEF\xBB\xBF" + saved.substr(0, saved.size() - 2);
+  EXPECT_EQ(ParseSchedule(saved, "f").value().schedule,
+            ParseSchedule(kExampleText, "f").value().schedule);
 }
 
 TEST(ScheduleTest, RejectsOversizedInput) {

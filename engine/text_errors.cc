@@ -2,10 +2,10 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/stubs/common.h>
 
 #include <algorithm>
 #include <cctype>
-#include <cstdint>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -84,32 +84,6 @@ std::string AboutTokens(absl::string_view error) {
     return absl::StrCat("expected ", absl::StripSuffix(error.substr(9), "."));
   }
   return "";
-}
-
-// Returns the length of the UTF-8 sequence that starts with `byte`, or 0 if it is invalid.
-size_t LengthFrom(uint8_t byte) {
-  if (byte < 0x80) return 1;
-  if (byte >= 0xc2 && byte < 0xe0) return 2;
-  if (byte >= 0xe0 && byte < 0xf0) return 3;
-  if (byte >= 0xf0 && byte < 0xf5) return 4;
-  return 0;
-}
-
-// Rejects overlong encodings, surrogates and code points beyond Unicode.
-bool MayFollow(uint8_t first, uint8_t second) {
-  if (first == 0xe0) return second >= 0xa0;
-  if (first == 0xed) return second < 0xa0;
-  if (first == 0xf0) return second >= 0x90;
-  if (first == 0xf4) return second < 0x90;
-  return true;
-}
-
-bool IsCharacter(absl::string_view bytes) {
-  const auto byte = [&](size_t at) { return static_cast<uint8_t>(bytes[at]); };
-  for (size_t at = 1; at < bytes.size(); ++at) {
-    if ((byte(at) & 0xc0) != 0x80) return false;
-  }
-  return bytes.size() < 2 || MayFollow(byte(0), byte(1));
 }
 
 // Rewords a protobuf parse error as "expected ...".
@@ -196,13 +170,9 @@ absl::Status ParseTextProto(absl::string_view text, absl::string_view file,
 }
 
 std::optional<size_t> FirstNotUtf8(absl::string_view text) {
-  for (size_t at = 0; at < text.size();) {
-    const size_t length = LengthFrom(static_cast<uint8_t>(text[at]));
-    if (length == 0 || at + length > text.size() || !IsCharacter(text.substr(at, length))) {
-      return at;
-    }
-    at += length;
-  }
+  const size_t valid =
+      google::protobuf::internal::UTF8SpnStructurallyValid({text.data(), text.size()});
+  if (valid < text.size()) return valid;
   return std::nullopt;
 }
 

@@ -98,6 +98,7 @@ def sandbox(namespaces, tracer):
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("STOPGAP_TRACER", tracer)
         patch.setenv("STOPGAP_SANDBOX", shared_sandboxes.SANDBOX)
+        patch.setenv("STOPGAP_READER", shared_sandboxes.SANDBOX)
         patch.setenv("STOPGAP_KUBERNETES", str(TREE / ".stopgap/kubernetes/bin"))
         yield
 

@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
+#include "engine/saved_text.h"
 #include "engine/text_errors.h"
 #include "model/catalog/assumptions.h"
 #include "model/scenarios/scenario.pb.h"
@@ -63,7 +64,10 @@ absl::StatusOr<std::string> ReadScenarioFile(const std::string& file) {
   std::ostringstream bytes;
   bytes << stream.rdbuf();
   if (!stream) return Unreadable(file, "expected a file that can be read");
-  return bytes.str();
+  // The digest of a scenario must not depend on how it was saved.
+  std::string text = engine::PlainText(bytes.str());
+  if (!text.empty() && !text.ends_with('\n')) text += '\n';
+  return text;
 }
 
 absl::Status ParseAndCheck(absl::string_view text, absl::string_view file, Scenario& scenario,

@@ -27,6 +27,7 @@ def install_for_nobody(stopgap, directory):
     for name in ("STOPGAP_TRACER", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
         subprocess.run(["cp", "-RL", environment[name], directory / name], check=True)
         environment[name] = str(directory / name)
+    environment["STOPGAP_READER"] = environment["STOPGAP_SANDBOX"]
     program = shutil.copy(stopgap, directory / "stopgap")
     give(directory, NOBODY)
     return program, environment

@@ -49,7 +49,8 @@ absl::StatusOr<std::vector<protocol::FetchedImage>> FetchImages(const config::Fi
                         std::string(response.status().message()));
     }
     const protocol::FetchedImage& fetched = all.emplace_back(response->image());
-    if (image.has_digest() && image.digest() != fetched.digest()) {
+    // The pin of a pull may be that of a list of platforms, and the pull has verified it.
+    if (!image.has_pull() && image.has_digest() && image.digest() != fetched.digest()) {
       base::Warn(absl::StrCat("the image ", image.name(), " has the digest ", fetched.digest(),
                               " instead of ", image.digest()));
     }

@@ -14,6 +14,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/result.h"
+#include "try/config/document.h"
 #include "try/config/edit.h"
 #include "try/faults/selection.h"
 #include "try/results/result.h"
@@ -37,6 +38,13 @@ absl::StatusOr<config::File> TaskExample(const char* controller, const char* sam
 
 }  // namespace
 
+absl::StatusOr<std::string> ReadFileOfAtMost(size_t mebibytes, const std::string& file) {
+  std::error_code error;
+  if (std::filesystem::file_size(file, error) > mebibytes << 20 && !error)
+    return base::UsageError(file, ":1: larger than the limit of ", mebibytes, " MiB");
+  return base::ReadFile(file);
+}
+
 absl::StatusOr<config::File> LoadFile(const TryOptions& options) {
   std::string name = options.config;
   const std::string family = options.example.substr(0, options.example.find('-'));
@@ -55,8 +63,9 @@ absl::StatusOr<config::File> LoadFile(const TryOptions& options) {
     if (std::error_code error; !options.command.empty() && !std::filesystem::exists(name, error))
       return config::File();
   }
-  const absl::StatusOr<std::string> text = base::ReadFile(name);
+  const absl::StatusOr<std::string> text = ReadFileOfAtMost(config::kProjectMebibytesMax, name);
   if (text.ok()) return config::ParseFile(*text, name);
+  if (absl::IsInvalidArgument(text.status())) return text.status();
   return base::UsageError(text.status().message(), "; write it with `stopgap init`, or name a ",
                           "controller: stopgap try [OPTIONS] -- bin/manager");
 }

@@ -16,6 +16,9 @@
 
 namespace try_ {
 
+// Like base::ReadFile, but refuses a file of more than `mebibytes` without reading it.
+absl::StatusOr<std::string> ReadFileOfAtMost(size_t mebibytes, const std::string& file);
+
 // Returns the project file or the example that `options` name, or else stopgap.yaml. With a
 // command, that file is optional. Errors: InvalidArgument if it is missing or invalid.
 absl::StatusOr<config::File> LoadFile(const TryOptions& options);

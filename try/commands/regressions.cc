@@ -43,7 +43,8 @@ absl::StatusOr<std::vector<WrittenSchedule>> ReadSchedules(const std::vector<std
   for (const std::string& path : paths) {
     ASSIGN_OR_RETURN(const std::set<std::string> files, ScheduleFilesAt(path));
     for (const std::string& file : files) {
-      const absl::StatusOr<std::string> text = base::ReadFile(file);
+      constexpr size_t kMebibytesMax = 16;
+      const absl::StatusOr<std::string> text = ReadFileOfAtMost(kMebibytesMax, file);
       if (!text.ok()) return base::UsageError(text.status().message());
       ASSIGN_OR_RETURN(const schedule::Schedule schedule, ParseAsWritten(*text, file));
       all.push_back({.file = file, .text = *text, .schedule = schedule});

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -16,8 +17,10 @@
 #include "base/command.h"
 #include "base/component.h"
 #include "base/files.h"
+#include "base/sha256.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "try/config/reader.h"
 #include "try/config/yaml.h"
 
 namespace try_::config {
@@ -93,15 +96,72 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
 }
 
 std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string& chart,
-                                     const std::string& version) {
+                                     const std::string& version, const std::string& apis) {
   const Install& install = campaign.install();
   std::vector<std::string> command = {"helm", "template",       install.release(),
                                       chart,  "--include-crds", "--skip-tests"};
   command.push_back("--namespace=" + campaign.namespace_());
   command.push_back("--kube-version=" + version);
+  command.push_back("--api-versions=" + apis);
   for (const std::string& values : install.values()) command.push_back("--values=" + values);
   for (const std::string& pair : install.set()) command.push_back("--set=" + pair);
   return command;
+}
+
+// Returns what `helm install` would discover: the server's kinds, and those of the project's and
+// the chart's CRDs. Overwrites the file `scratch`.
+absl::StatusOr<std::string> ApisFor(const Campaign& campaign, const std::string& chart,
+                                    const std::string& scratch) {
+  RETURN_IF_ERROR(RunTool({"helm", "show", "crds", chart}, scratch));
+  std::vector<std::string> arguments = {"--api-versions", campaign.kubernetes(), "--", scratch};
+  arguments.insert(arguments.end(), campaign.crds().begin(), campaign.crds().end());
+  ASSIGN_OR_RETURN(const std::vector<std::string> apis, RunReader(arguments));
+  return absl::StrJoin(apis, ",");
+}
+
+// Returns the names and digests of the files at `path`, without hidden ones.
+std::string DigestsAt(const fs::path& path) {
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return base::Sha256Hex(base::ReadFile(path).value_or(""));
+  std::set<fs::path> files;
+  for (fs::recursive_directory_iterator at(path, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().filename().string().starts_with('.')) {
+      at.disable_recursion_pending();
+    } else if (std::error_code ignored; at->is_regular_file(ignored)) {
+      files.insert(at->path());
+    }
+  }
+  std::string digests;
+  for (const fs::path& file : files)
+    absl::StrAppend(&digests, file.lexically_relative(path).string(), DigestsAt(file));
+  return digests;
+}
+
+// Runs `command` once more. If the chart generates values, such as certificates, replaces `output`
+// by this machine's first rendering of the same inputs, so that a replay gets the same objects.
+absl::Status KeepGeneratedValues(std::vector<std::string> command, const Install& install,
+                                 const std::string& output) {
+  ASSIGN_OR_RETURN(const std::string first, base::ReadFile(output));
+  RETURN_IF_ERROR(RunTool(command, output));
+  ASSIGN_OR_RETURN(const std::string second, base::ReadFile(output));
+  const std::string home = base::GetEnv("HOME");
+  const std::string cache = base::GetEnv("XDG_CACHE_HOME", home.empty() ? "" : home + "/.cache");
+  if (first == second || cache.empty()) return absl::OkStatus();
+  std::string& chart = command.at(3);  // Its path may be a temporary one.
+  chart = DigestsAt(chart);
+  for (const std::string& values : install.values()) command.push_back(DigestsAt(values));
+  const fs::path directory = fs::path(cache) / "stopgap/charts";
+  const fs::path kept = directory / base::Sha256Hex(absl::StrJoin(command, "\n"));
+  if (const absl::StatusOr<std::string> earlier = base::ReadFile(kept); earlier.ok())
+    return base::WriteFile(output, *earlier);
+  std::error_code error;
+  fs::create_directories(directory, error);
+  if (!error) fs::permissions(directory, fs::perms::owner_all, error);
+  if (error || !base::WriteFile(kept, second).ok())
+    base::Warn(directory.string() +
+               " cannot be written, so the chart generates new values in a replay");
+  return absl::OkStatus();
 }
 
 // Renders a chart for the server's version, or else for the first later one that the chart accepts.
@@ -109,7 +169,13 @@ std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string
 absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::string& chart,
                                         const std::string& output) {
   const std::string& server = campaign.kubernetes();
-  const absl::Status status = RunTool(HelmCommand(campaign, chart, server + ".0"), output);
+  ASSIGN_OR_RETURN(const std::string apis, ApisFor(campaign, chart, output));
+  const auto render = [&](const std::string& version) -> absl::Status {
+    const std::vector<std::string> command = HelmCommand(campaign, chart, version + ".0", apis);
+    RETURN_IF_ERROR(RunTool(command, output));
+    return KeepGeneratedValues(command, campaign.install(), output);
+  };
+  const absl::Status status = render(server);
   if (status.ok()) return "";
   const auto minor_of = [](const std::string& version) {
     int minor = 0;
@@ -120,7 +186,7 @@ absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::str
   const int last = minor_of(Campaign().kubernetes()) + kFutureReleases;
   for (int minor = minor_of(server) + 1; minor <= last; ++minor) {
     const std::string version = absl::StrCat("1.", minor);
-    if (!RunTool(HelmCommand(campaign, chart, version + ".0"), output).ok()) continue;
+    if (!render(version).ok()) continue;
     return absl::StrCat("the chart does not accept Kubernetes ", server,
                         ".0, so it is rendered for ", version,
                         "; the API server may lack features that it uses");
@@ -129,6 +195,17 @@ absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::str
 }
 
 }  // namespace
+
+std::string IdentityOfChart(const Install& install) {
+  const fs::path chart = install.helm();
+  std::string digests = DigestsAt(chart / "Chart.yaml");
+  if (std::error_code error; !fs::is_directory(chart, error)) digests = DigestsAt(chart);
+  // The chart's directory may be the project's, into which each shard writes its reports.
+  for (const char* part : {"values.yaml", "templates", "crds", "charts", "files"})
+    digests += DigestsAt(chart / part);
+  for (const std::string& values : install.values()) digests += DigestsAt(values);
+  return base::Sha256Hex(digests);
+}
 
 bool RunShell(const std::string& command) {
   const absl::StatusOr<pid_t> pid =

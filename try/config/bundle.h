@@ -14,6 +14,9 @@ namespace try_::config {
 // Runs a shell command with its output on standard error, and returns whether it succeeded.
 bool RunShell(const std::string& command);
 
+// Returns a digest of a chart's sources and values. Its rendering may differ each time.
+std::string IdentityOfChart(const Install& install);
+
 struct Bundle {
   std::vector<std::string> paths;  // Files or directories.
   std::string title;               // If set, replaces the files' names in messages.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -33,6 +34,12 @@ std::string WithEntries(const std::string& text, const File& file, const std::st
   }
   for (const std::string& line : added) absl::StrAppend(&out, "\n", indent, line);
   return absl::StrJoin(lines, "\n") + "\n";
+}
+
+absl::StatusOr<File> ParseForEditing(const std::string& text, const std::string& name) {
+  if (absl::StrContains(text, '\0'))
+    return base::UsageError(name, ": cannot edit a file in UTF-16; save it as UTF-8");
+  return ParseFile(text, name);
 }
 
 constexpr char kCannotAdd[] = "cannot add entries; start each key and entry on its own line";
@@ -134,7 +141,7 @@ std::string MatchText(const Match& match) { return FlowMapping(match); }
 absl::StatusOr<std::string> WithRules(const std::string& text, const std::string& name,
                                       const std::vector<std::string>& matches,
                                       const std::string& reason) {
-  ASSIGN_OR_RETURN(const File before, ParseFile(text, name));
+  ASSIGN_OR_RETURN(const File before, ParseForEditing(text, name));
   std::vector<std::string> lines;
   for (const std::string& match : matches) {
     lines.insert(lines.end(),
@@ -153,7 +160,7 @@ absl::StatusOr<std::string> WithExpectations(const std::string& text, const std:
                                              const std::vector<std::string>& expectations) {
   File before = {.name = name};
   if (!text.empty()) {
-    ASSIGN_OR_RETURN(before, ParseFile(text, name));
+    ASSIGN_OR_RETURN(before, ParseForEditing(text, name));
   }
   Campaign wanted = before.campaign;
   Campaign* workload = &wanted;
@@ -179,7 +186,7 @@ absl::StatusOr<std::string> WithExpectations(const std::string& text, const std:
 
 absl::StatusOr<std::string> WithWorkload(const std::string& text, const std::string& name,
                                          const std::string& key, const Campaign& workload) {
-  ASSIGN_OR_RETURN(const File before, ParseFile(text, name));
+  ASSIGN_OR_RETURN(const File before, ParseForEditing(text, name));
   if (!ParseFile(absl::StrCat("workloads: {", CompactJson(key), ": {}}"), name).ok())
     return base::UsageError(key, ": a workload's name has lowercase letters, digits and hyphens");
   if (before.lines.contains(KeyPath("workloads", key)))

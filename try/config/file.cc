@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "engine/text_errors.h"
 #include "try/config/campaign.h"
+#include "try/config/document.h"
 #include "try/config/yaml.h"
 
 namespace try_::config {
@@ -73,7 +74,7 @@ std::string TextProblem(const std::string& text, const Field& field) {
 // Returns why `value` does not fit a field that is not a message, or one item of it, or "".
 std::string ScalarProblem(const Yaml& value, const Field& field) {
   const Setting& setting = SettingOf(field);
-  if (field.type() == Field::TYPE_BOOL) return TypeProblem(value, kBoolean);
+  if (field.type() == Field::TYPE_BOOL) return TypeProblem(AsBoolean(value), kBoolean);
   if (field.type() == Field::TYPE_UINT32) {
     const bool fits = value.is_number_integer() && value >= Yaml::parse(setting.min()) &&
                       value <= Yaml::parse(setting.max());
@@ -89,7 +90,7 @@ std::string ScalarProblem(const Yaml& value, const Field& field) {
 // Sets or appends a valid value.
 void StoreScalar(const Yaml& value, const Field& field, Message& message) {
   const auto& access = *message.GetReflection();
-  if (field.type() == Field::TYPE_BOOL) return access.SetBool(&message, &field, value);
+  if (field.type() == Field::TYPE_BOOL) return access.SetBool(&message, &field, AsBoolean(value));
   if (field.type() == Field::TYPE_UINT32) return access.SetUInt32(&message, &field, value);
   const std::string text = value.is_string() ? value.get<std::string>() : CompactJson(value);
   field.is_repeated() ? access.AddString(&message, &field, text)
@@ -99,7 +100,9 @@ void StoreScalar(const Yaml& value, const Field& field, Message& message) {
 // Fills a File from a document. Each function reads `value`, which is at `path`.
 class Reader {
  public:
-  explicit Reader(File& file) : file_(file) {}
+  // Without `read_mapping`, the values are already JSON.
+  Reader(File& file, MappingReader read_mapping)
+      : file_(file), read_mapping_(std::move(read_mapping)) {}
 
   absl::Status ReadMessage(const Yaml& value, const std::string& path, Message& message) {
     const std::vector<const Field*> fields = FieldsOf(*message.GetDescriptor());
@@ -175,18 +178,25 @@ class Reader {
                                              : *access.MutableMessage(&message, &field));
     }
     RETURN_IF_ERROR(Check(ScalarProblem(value, field), path, field));
+    if (SettingOf(field).json() && read_mapping_) {
+      const absl::StatusOr<Yaml> mapping = read_mapping_(path);
+      if (!mapping.ok()) return file_.Error(path, std::string(mapping.status().message()));
+      StoreScalar(*mapping, field, message);
+      return absl::OkStatus();
+    }
     StoreScalar(value, field, message);
-    if (value.is_string() && ChoicesOf(field).empty())
+    if (field.type() == Field::TYPE_STRING && value.is_string() && ChoicesOf(field).empty())
       file_.values.push_back({path, value, &field});
     return absl::OkStatus();
   }
 
   File& file_;
+  const MappingReader read_mapping_;
 };
 
-absl::StatusOr<File> Read(const Yaml& document, File file) {
+absl::StatusOr<File> Read(const Yaml& document, File file, MappingReader read_mapping = {}) {
   if (!document.is_object()) return file.Error("", TypeProblem(document, kMapping));
-  RETURN_IF_ERROR(Reader(file).ReadMessage(document, "", file.campaign));
+  RETURN_IF_ERROR(Reader(file, std::move(read_mapping)).ReadMessage(document, "", file.campaign));
   return file;
 }
 
@@ -329,14 +339,12 @@ std::string File::Locate(const std::string& workload, const std::string& message
 }
 
 absl::StatusOr<File> ParseFile(const std::string& text, const std::string& name) {
-  File file = {.name = name};
-  ASSIGN_OR_RETURN(const std::vector<Yaml> documents, ParseYaml(text, name, &file.lines));
-  if (documents.size() != 1) return file.Error("", "expected exactly one YAML document");
-  return Read(documents[0], std::move(file));
+  ASSIGN_OR_RETURN(const Document document, ParseDocument(text, name));
+  return Read(document.value, {.name = name, .lines = document.lines}, document.read_mapping);
 }
 
 absl::Status SetFromFlag(const Field& field, const std::string& text, Campaign& campaign) {
-  const Yaml value = field.type() == Field::TYPE_STRING ? Yaml(text) : PlainScalar(text);
+  const Yaml value = field.type() == Field::TYPE_STRING ? Yaml(text) : JsonScalar(text);
   if (const std::string problem = ScalarProblem(value, field); !problem.empty())
     return base::UsageError(problem, ". ", SummaryOf(field));
   StoreScalar(value, field, campaign);

@@ -155,6 +155,18 @@ std::string CircumstancesSection() {
   return text;
 }
 
+constexpr char kLimitsSection[] = R"(
+## Limits
+
+Stopgap refuses a larger input at once. Sizes count each alias as the value that it stands for.
+
+| input | size | nesting |
+| --- | --- | --- |
+| `stopgap.yaml` | 1 MiB, and 50,000 keys and values | 200 levels |
+| a manifest, a patch file or a bundle | 64 MiB, and 16 MiB for each document | 200 levels |
+| a schedule or a regression | 16 MiB | 100 levels |
+)";
+
 }  // namespace
 
 std::vector<const Field*> FieldsOf(const Type& type) {
@@ -243,7 +255,7 @@ std::string ReferencePage() {
       absl::StrAppend(&page, "\nIt has exactly one of ", absl::StrJoin(exclusive, ", "), ".");
     absl::StrAppend(&page, "\n\n| key | value | meaning |\n| --- | --- | --- |\n", rows);
   }
-  return page + ChecksSection() + CircumstancesSection();
+  return page + ChecksSection() + CircumstancesSection() + kLimitsSection;
 }
 
 }  // namespace try_::config

@@ -1,10 +1,8 @@
 #include "try/config/yaml.h"
 
-#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
-#include <cstdlib>
-#include <sstream>
+#include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -12,106 +10,37 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
+#include "base/status_macros.h"
+#include "try/config/reader.h"
 
 namespace try_::config {
-namespace {
 
-class YamlConverter {
- public:
-  explicit YamlConverter(Lines* lines) : lines_(lines) {}
-
-  Yaml Convert(const YAML::Node& node, const std::string& path, int depth) {
-    // An alias can refer to its own ancestor, or multiply the document's size.
-    constexpr int kNodesMax = 5'000'000;
-    if (depth > kYamlDepthMax || ++nodes_ > kNodesMax) Fail(node, "the document is too large");
-    if (node.IsScalar())
-      return node.Tag() == "?" ? PlainScalar(node.Scalar()) : Yaml(node.Scalar());
-    if (!node.IsMap() && !node.IsSequence()) return nullptr;
-    Yaml value = node.IsMap() ? Yaml::object() : Yaml::array();
-    for (const auto& entry : node) {
-      if (node.IsSequence()) {
-        value.push_back(Convert(entry, Note(entry, path, "", value.size()), depth + 1));
-        continue;
-      }
-      const std::string& key = entry.first.Scalar();
-      if (lines_ != nullptr && value.contains(key)) Fail(entry.first, "repeated key " + key);
-      value[key] = Convert(entry.second, Note(entry.first, path, key, 0), depth + 1);
-    }
-    return value;
-  }
-
- private:
-  [[noreturn]] static void Fail(const YAML::Node& node, const std::string& message) {
-    throw YAML::Exception(node.Mark(), message);  // NOLINT(exceptions): caught in ParseYaml.
-  }
-
-  // Records the line of a member or item, and returns its path.
-  std::string Note(const YAML::Node& node, const std::string& parent, const std::string& key,
-                   size_t index) {
-    if (lines_ == nullptr) return "";
-    const std::string path = key.empty() ? ItemPath(parent, index) : KeyPath(parent, key);
-    (*lines_)[path] = node.Mark().line + 1;
-    return path;
-  }
-
-  Lines* lines_;
-  int nodes_ = 0;
-};
-
-// yaml-cpp 0.7 takes a stray "," for an empty document and does not consume it, so YAML::LoadAll
-// would fill the memory. This handler fails at a document that starts where the last one did.
-class StallDetector final : public YAML::EventHandler {
- public:
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    if (std::exchange(last_start_, mark.pos) == mark.pos)
-      throw YAML::Exception(mark, "unexpected character");  // NOLINT(exceptions): see ParseYaml.
-  }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                const std::string&) override {}
-  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                       YAML::EmitterStyle::value) override {}
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                  YAML::EmitterStyle::value) override {}
-  void OnMapEnd() override {}
-
- private:
-  int last_start_ = -1;
-};
-
-void ThrowIfParserStalls(const std::string& text) {
-  std::istringstream input(text);
-  YAML::Parser parser(input);
-  StallDetector detector;
-  while (parser.HandleNextDocument(detector)) continue;
-}
-
-}  // namespace
-
-Yaml PlainScalar(const std::string& text) {
-  if (text == "true" || text == "True") return true;
-  if (text == "false" || text == "False") return false;
-  if (text.starts_with('0') && text.find_first_not_of("01234567") == std::string::npos)
-    return std::strtoll(text.c_str(), nullptr, 8);
-  const Yaml number = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
-  return number.is_number() ? number : Yaml(text);
-}
-
-absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
-                                            Lines* lines) {
+absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file) {
+  // `init` and the edits of a project read the same texts many times.
+  static auto* const known =
+      new std::map<std::pair<std::string, std::string>, absl::StatusOr<std::vector<std::string>>>();
+  const auto [entry, is_new] = known->try_emplace({file, text});
+  if (is_new) entry->second = RunReader({"--decode", file.empty() ? "-" : file}, text);
+  RETURN_IF_ERROR(entry->second.status());
   std::vector<Yaml> documents;
-  try {  // NOLINT(exceptions): yaml-cpp reports errors by throwing.
-    ThrowIfParserStalls(text);
-    for (const YAML::Node& node : YAML::LoadAll(text)) {
-      if (!node.IsNull()) documents.push_back(YamlConverter(lines).Convert(node, "", 0));
-    }
-  } catch (const YAML::Exception& error) {  // NOLINT(exceptions)
-    return base::UsageError(file, ":", error.mark.line + 1, ": invalid YAML: ", error.msg);
+  for (const std::string& line : *entry->second) {
+    documents.push_back(Yaml::parse(line, nullptr, /*allow_exceptions=*/false));
+    if (documents.back().is_discarded()) return base::UsageError(file, ":1: invalid YAML");
   }
   return documents;
+}
+
+Yaml JsonScalar(const std::string& text) {
+  if (text.find_first_of("[{\"") != std::string::npos) return text;
+  const Yaml value = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
+  return value.is_number() || value.is_boolean() ? value : Yaml(text);
+}
+
+Yaml AsBoolean(const Yaml& value) {
+  bool boolean = false;
+  const bool is_word = value.is_string() &&
+                       YAML::convert<bool>::decode(YAML::Node(value.get<std::string>()), boolean);
+  return is_word ? Yaml(boolean) : value;
 }
 
 const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys) {
@@ -142,8 +71,7 @@ std::string YamlScalar(const std::string& text) {
   };
   const bool has_plain_form = !text.empty() && absl::ascii_isalpha(text[0]) && text.back() != ' ' &&
                               absl::c_all_of(text, is_plain);
-  const bool reads_as_string =
-      PlainScalar(text).is_string() && absl::AsciiStrToLower(text) != "null";
+  const bool reads_as_string = AsBoolean(text).is_string() && absl::AsciiStrToLower(text) != "null";
   if (has_plain_form && reads_as_string) return text;
   if (absl::c_any_of(text, absl::ascii_iscntrl)) return CompactJson(text);
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");

@@ -1,4 +1,4 @@
-// Reads YAML as JSON values, and remembers the line of each.
+// Reads manifests as JSON values, and writes values as YAML.
 
 #ifndef TRY_CONFIG_YAML_H_
 #define TRY_CONFIG_YAML_H_
@@ -18,13 +18,14 @@ using Yaml = nlohmann::ordered_json;
 // The limit of nesting. Copying and printing a value are recursive.
 inline constexpr int kYamlDepthMax = 200;
 
-// Returns the non-empty documents of `text`, and fills `lines` unless it is null. Errors:
-// InvalidArgument, starting with "FILE:LINE:", for invalid YAML or, with `lines`, a repeated key.
-absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
-                                            Lines* lines = nullptr);
+// Returns the non-empty documents of `text` as kubectl reads them, with sorted keys. Errors:
+// InvalidArgument, starting with "FILE:LINE:", for invalid YAML or a text beyond the limits.
+absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file);
 
-// Types an unquoted scalar. As in Kubernetes, a leading zero makes an integer octal.
-Yaml PlainScalar(const std::string& text);
+// Returns the number or boolean that `text` is in JSON, or else that text.
+Yaml JsonScalar(const std::string& text);
+// Returns the boolean for a word such as "yes" or "False", or else `value`.
+Yaml AsBoolean(const Yaml& value);
 
 // Returns a nested member, or null if there is none.
 const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys);

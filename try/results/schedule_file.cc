@@ -19,6 +19,7 @@
 #include "base/command.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
+#include "engine/saved_text.h"
 #include "engine/text_errors.h"
 #include "google/protobuf/text_format.h"
 #include "google/protobuf/util/field_mask_util.h"
@@ -178,8 +179,9 @@ void UpgradeRules(config::Campaign& campaign) {
   }
 }
 
-absl::StatusOr<Schedule> ParseWithLocations(const std::string& text, const std::string& file,
+absl::StatusOr<Schedule> ParseWithLocations(const std::string& saved, const std::string& file,
                                             TextFormat::ParseInfoTree& locations) {
+  const std::string text = engine::PlainText(saved);
   if (!text.starts_with(ScheduleHeader())) {
     return ErrorAtLine(file, 1,
                        absl::StrCat("expected the two header lines of a schedule of `try`; see ",
@@ -191,12 +193,11 @@ absl::StatusOr<Schedule> ParseWithLocations(const std::string& text, const std::
   }
   // A truncated line would explain a syntax error, so it is reported first.
   const int last_line = engine::LineAt(text, text.size());
-  if (!text.ends_with("\n"))
-    return ErrorAtLine(file, last_line, "expected a final newline: the file is truncated");
+  absl::Status truncated = ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
+  if (!absl::StrContains(text, "sha256")) return truncated;
   Schedule schedule;
   RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
-  if (schedule.sha256().empty())
-    return ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
+  if (schedule.sha256().empty()) return truncated;
   RETURN_IF_ERROR(CheckTriggers(schedule, file, locations));
   const bool is_regression =
       !schedule.has_campaign() && schedule.runs().empty() && !schedule.triggers().empty();

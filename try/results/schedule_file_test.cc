@@ -62,6 +62,13 @@ TEST(ScheduleFileTest, DropsTheValuesOfRulesThatAreGone) {
   EXPECT_THAT(campaign.rules(0).match().when(), testing::ElementsAre("varies"));
 }
 
+TEST(ScheduleFileTest, IsNotEditedBySavingItOnWindows) {
+  const std::string text =
+      absl::StrReplaceAll(FormatSchedule(ExampleSchedule(), Environment({})), {{"\n", "\r\n"}});
+  const std::string saved = "\xEF\xBB\xBF" + text.substr(0, text.size() - 2);
+  EXPECT_FALSE(ParseSchedule(saved, "f").value().is_edited);
+}
+
 TEST(ScheduleFileTest, NoticesAnEditedValueButNotAComment) {
   const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
   EXPECT_FALSE(ParseSchedule(text + "# A comment.\n", "f").value().is_edited);
@@ -128,7 +135,7 @@ TEST(ScheduleFileTest, NamesTheLineOfAnInvalidRun) {
 
 TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
   const std::string text = kScheduleText;
-  for (size_t size = 0; size < text.size(); ++size)
+  for (size_t size = 0; size < text.size() - 1; ++size)
     EXPECT_TRUE(absl::IsInvalidArgument(ParseSchedule(text.substr(0, size), "f").status())) << size;
   EXPECT_EQ(ScheduleErrorWith("sha256: \"stale\"\n", ""),
             "f:13: expected sha256: the file is truncated");

@@ -59,11 +59,18 @@ TEST(InjectedFaultTest, AMisspelledVerbIsInvalid) {
 }
 
 TEST(InjectedFaultTest, AStepIsNamedByItsContent) {
-  const std::string file = absl::StrCat(
-      "steps: [delete: A/a, expect: x, patch: {object: A/a, merge: {b: 1}}, delete: A/a, ",
-      "patch: {object: A/a, merge: {b: ", std::string(60, 'c'), "}}]");
+  config::Campaign campaign =
+      config::ParseFile("steps: [delete: A/a, expect: x, delete: B/b, delete: A/a, delete: B/b]",
+                        "")
+          .value()
+          .campaign;
+  for (const auto& [at, value] : {std::pair(2, std::string("1")), {4, std::string(60, '1')}}) {
+    config::Patch& patch = *campaign.mutable_steps(at)->mutable_patch();
+    patch.set_object("A/a");
+    patch.set_merge(absl::StrCat(R"({"b":)", value, "}"));
+  }
   EXPECT_THAT(
-      config::StepNamesOf(config::ParseFile(file, "").value().campaign),
+      config::StepNamesOf(campaign),
       testing::ElementsAre("initial", "delete A/a", R"(patch A/a {"b":1})", "delete A/a (2)",
                            testing::MatchesRegex("patch A/a [0-9a-f]{8}")));
 }

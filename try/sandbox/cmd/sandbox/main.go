@@ -35,7 +35,15 @@ func main() {
 	verbose := flag.Bool("verbose", false, "write the client libraries' log to standard error")
 	forward := flag.Bool("forward", false, "only relay connections from the host to a paused sandbox")
 	source := flag.String("image", "", "only fetch this image, a config.Image in JSON")
+	decoded := flag.String("decode", "", "only print standard input as JSON; errors give it this name")
+	version := flag.String("api-versions", "", "only print the kinds of this Kubernetes version and of the CRDs in the arguments")
 	flag.Parse()
+	if *decoded != "" {
+		os.Exit(printDecoded(*decoded))
+	}
+	if *version != "" {
+		os.Exit(printAPIVersions(*version, flag.Args()))
+	}
 	if *source != "" {
 		os.Exit(fetchImage(*source))
 	}

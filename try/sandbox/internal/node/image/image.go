@@ -63,11 +63,39 @@ func (c Cache) Fetch(source *protocol.Image) (fetched *protocol.FetchedImage, er
 }
 
 func (c Cache) fetchLayers(source *protocol.Image) (*protocol.FetchedImage, error) {
-	if isPinned := source.GetPull() != "" && source.GetDigest() != ""; isPinned {
-		if cached, err := c.load(source.GetDigest()); err == nil {
-			return cached, nil
+	pin := pinOf(source)
+	if pin == "" {
+		return c.fetchAnew(source)
+	}
+	// A pin is usually the digest of a list of platforms. It becomes a link to that of the image.
+	digest := pin
+	if target, err := os.Readlink(c.pathOf(pin)); err == nil {
+		digest = strings.Replace(target, "-", ":", 1)
+	}
+	if cached, err := c.load(digest); err == nil {
+		return cached, nil
+	}
+	fetched, err := c.fetchAnew(source)
+	if err == nil && fetched.Digest != pin {
+		if err := os.Symlink(filepath.Base(c.pathOf(fetched.Digest)), c.pathOf(pin)); err != nil && !os.IsExist(err) {
+			return nil, fmt.Errorf("writing to the cache of images: %w", err)
 		}
 	}
+	return fetched, err
+}
+
+// pinOf returns the digest that a pull asks for, in its key `digest` or its reference, or "".
+func pinOf(source *protocol.Image) string {
+	if source.GetPull() != "" && source.GetDigest() != "" {
+		return source.GetDigest()
+	}
+	if reference, err := name.NewDigest(source.GetPull()); err == nil {
+		return reference.DigestStr()
+	}
+	return ""
+}
+
+func (c Cache) fetchAnew(source *protocol.Image) (*protocol.FetchedImage, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("creating the cache of images: %w", err)
 	}

@@ -147,6 +147,22 @@ func TestADigestSelectsTheImageAndNeedsNoNetworkOnceCached(t *testing.T) {
 	}
 }
 
+func TestAPinnedListOfPlatformsNeedsNoNetworkOnceCached(t *testing.T) {
+	image := imageOf("amd64", layerOf("version=1"))
+	source, server := inRegistry(t, image)
+	list := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: &platform}})
+	check(remote.WriteIndex(must(name.NewTag(source.GetPull())), list))
+	source.Digest = new(must(list.Digest()).String())
+	inReference := &protocol.Image{Source: &protocol.Image_Pull{Pull: source.GetPull() + "@" + source.GetDigest()}}
+	cache := newCache(t)
+	for _, pinned := range []*protocol.Image{source, source, inReference} {
+		if got, want := must(cache.Fetch(pinned)).Digest, must(image.Digest()).String(); got != want {
+			t.Errorf("digest: got %s, want %s", got, want)
+		}
+		server.Close()
+	}
+}
+
 func TestTheDigestOfADirectoryFollowsItsContent(t *testing.T) {
 	digestOf := func(text string) string {
 		dir := t.TempDir()

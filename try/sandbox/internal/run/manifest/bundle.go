@@ -26,6 +26,8 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 			unused = slices.DeleteFunc(unused, names)
 			switch {
 			case slices.ContainsFunc(skipped, names):
+			case !outlastsHelmInstall(m):
+				in.skip(m.Title(), "a Helm hook that an install does not leave in the cluster")
 			case isDefinition(m):
 				in.CRDs = append(in.CRDs, m)
 			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet"):
@@ -41,6 +43,23 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 		return protocol.InputErrorf("cannot skip %s: the bundle has no such KIND or KIND/NAME", unused[0])
 	}
 	return nil
+}
+
+// outlastsHelmInstall reports whether an object exists after `helm install`. `helm template` also prints
+// the hooks of other commands, and those that are deleted once they have succeeded.
+func outlastsHelmInstall(m *Manifest) bool {
+	annotations := m.Object.GetAnnotations()
+	lists := func(key, value string) bool {
+		return slices.ContainsFunc(strings.Split(annotations[key], ","), func(item string) bool {
+			return strings.EqualFold(strings.TrimSpace(item), value)
+		})
+	}
+	const hook = "helm.sh/hook"
+	if _, isHook := annotations[hook]; !isHook {
+		return true
+	}
+	isDeleted := lists("helm.sh/hook-delete-policy", "hook-succeeded") && !isDefinition(m)
+	return (lists(hook, "pre-install") || lists(hook, "post-install")) && !isDeleted
 }
 
 // readPartOfBundle reads the user's file or directory, or a tool's temporary output if that has a title.

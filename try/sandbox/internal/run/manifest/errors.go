@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/decode"
 )
 
 // Patterns that extract field paths from API server errors.
@@ -20,7 +21,7 @@ func (m *Manifest) FieldError(message string) error {
 	message = typedPatch.ReplaceAllString(message, "")
 	line := m.line
 	for _, found := range fieldNamed.FindAllStringSubmatch(message, -1) {
-		if at := m.within.lineOf(strings.Split(indexed.ReplaceAllString(found[1]+found[2], ""), ".")); at > 0 {
+		if at := lineOf(m.within, strings.Split(indexed.ReplaceAllString(found[1]+found[2], ""), ".")); at > 0 {
 			line = at
 			break
 		}
@@ -29,8 +30,8 @@ func (m *Manifest) FieldError(message string) error {
 }
 
 // lineOf returns the line of the deepest field on path that exists, or 0.
-func (d document) lineOf(path []string) int {
-	found, lines := 0, strings.Split(d.text, "\n")
+func lineOf(d decode.Document, path []string) int {
+	found, lines := 0, strings.Split(d.Text, "\n")
 	at := 0
 	for _, name := range path {
 		key := regexp.MustCompile(`^[\s-]*["']?` + regexp.QuoteMeta(name) + `["']?\s*:`)
@@ -40,7 +41,7 @@ func (d document) lineOf(path []string) int {
 		if at == len(lines) {
 			break
 		}
-		found = d.line + at
+		found = d.Line + at
 		at++
 	}
 	return found

@@ -3,21 +3,21 @@ package manifest
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/yaml"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/decode"
 )
 
 // Manifest is one object from a user's file, with its source location.
@@ -25,7 +25,7 @@ type Manifest struct {
 	file   string
 	line   int
 	Object *unstructured.Unstructured
-	within document
+	within decode.Document
 	Source Source
 }
 
@@ -132,15 +132,18 @@ func readPatch(patch *protocol.Patch) ([]byte, error) {
 	if patch.GetFile() == "" {
 		return []byte(patch.GetMerge()), nil
 	}
-	text, err := os.ReadFile(patch.GetFile())
+	documents, err := decode.File(patch.GetFile())
 	if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
-	text, err = yaml.YAMLToJSON(text)
-	if err != nil || text[0] != '{' {
+	values, problem := decode.Values(documents)
+	if problem != nil && problem.IsLimit() {
+		return nil, protocol.InputErrorf("%s", problem.In(patch.GetFile()))
+	}
+	if len(values) != 1 || values[0][0] != '{' {
 		return nil, protocol.InputErrorf("%s: expected a mapping in YAML or JSON", patch.GetFile())
 	}
-	return text, nil
+	return values[0], nil
 }
 
 // addObject adds an initial object, replacing an earlier one with the same identity.
@@ -228,70 +231,56 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 // readFile reads a multi-document file, which messages call title. Unrendered templates in a directory are
 // skipped.
 func (in *Input) readFile(path, title string, inDirectory bool) ([]*Manifest, error) {
-	text, err := os.ReadFile(path)
+	documents, err := decode.File(path)
 	if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
-	if inDirectory && strings.Contains(string(text), "{{") {
-		if _, err := yaml.YAMLToJSON(text); err != nil {
-			in.skip(title, "an unrendered template")
-			return nil, nil
-		}
+	isTemplate := func(d decode.Document) bool {
+		return d.Err != nil && !d.Err.IsLimit() && strings.Contains(d.Text, "{{")
+	}
+	if inDirectory && slices.ContainsFunc(documents, isTemplate) {
+		in.skip(title, "an unrendered template")
+		return nil, nil
 	}
 	all := []*Manifest{}
-	for _, d := range documents(string(text)) {
-		found, reason, err := d.objects(title)
+	for _, d := range documents {
+		found, err := in.readDocument(d, title)
 		if err != nil && inDirectory && in.readsSamples {
 			in.Unusable(title, err)
 		} else if err != nil {
 			return nil, err
-		}
-		if reason != "" {
-			in.skip(title, reason)
 		}
 		all = append(all, found...)
 	}
 	return all, nil
 }
 
-type document struct {
-	line int // first line, counted from 1
-	text string
+func (in *Input) readDocument(d decode.Document, file string) (all []*Manifest, err error) {
+	if d.Err != nil {
+		return nil, protocol.InputErrorf("%s", d.Err.In(file))
+	}
+	for _, value := range d.Values {
+		found, reason, err := objectsIn(value, d, file)
+		if err != nil {
+			return nil, err
+		}
+		if reason != "" {
+			in.skip(file, reason)
+		}
+		all = append(all, found...)
+	}
+	return all, nil
 }
 
-func documents(text string) []document {
-	all := []document{{line: 1}}
-	for i, line := range strings.SplitAfter(text, "\n") {
-		if marker := strings.TrimRight(line, " \t\r\n"); marker == "---" || strings.HasPrefix(line, "--- ") {
-			all = append(all, document{line: i + 2})
-			continue
-		}
-		all[len(all)-1].text += line
-	}
-	return all
-}
-
-var lineInError = regexp.MustCompile(`line (\d+): `)
-
-// objects returns the document's objects, or the reason for skipping it.
-func (d document) objects(file string) (found []*Manifest, reason string, err error) {
-	var value any
-	if err := yaml.Unmarshal([]byte(d.text), &value); err != nil {
-		line := d.line
-		message := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
-		if at := lineInError.FindStringSubmatch(message); at != nil {
-			within, _ := strconv.Atoi(at[1])
-			line, message = line+within-1, strings.Replace(message, at[0], "", 1)
-		}
-		return nil, "", protocol.InputErrorf("%s:%d: invalid YAML: %s", file, line, message)
-	}
-	content, isObject := value.(map[string]any)
-	line := d.line + leadingLines(d.text)
-	switch {
-	case value == nil:
-		return nil, "", nil
-	case !isObject:
+// objectsIn returns the objects in a value of d, or the reason for skipping it.
+func objectsIn(value json.RawMessage, d decode.Document, file string) (found []*Manifest, reason string, err error) {
+	if value[0] != '{' {
 		return nil, "not a Kubernetes object", nil
+	}
+	line := d.Line + leadingLines(d.Text)
+	var content map[string]any
+	if err := utiljson.Unmarshal(value, &content); err != nil {
+		return nil, "", protocol.InputErrorf("%s:%d: %v", file, line, err)
 	}
 	o := &unstructured.Unstructured{Object: content}
 	switch group := o.GroupVersionKind().Group; {
@@ -318,10 +307,10 @@ func (d document) objects(file string) (found []*Manifest, reason string, err er
 	return []*Manifest{m}, "", nil
 }
 
-// leadingLines counts the blank and comment lines at the start of text.
+// leadingLines counts the blank lines, comments and separators at the start of text.
 func leadingLines(text string) int {
 	for i, line := range strings.Split(text, "\n") {
-		if trimmed := strings.TrimSpace(line); trimmed != "" && trimmed[0] != '#' {
+		if trimmed := strings.TrimSpace(line); trimmed != "" && trimmed[0] != '#' && !strings.HasPrefix(line, "---") {
 			return i
 		}
 	}
@@ -335,14 +324,15 @@ func patchesIn(files []string) map[string]string {
 		if !strings.HasPrefix(filepath.Base(file), "kustomization.") {
 			continue
 		}
-		text, _ := os.ReadFile(file)
+		documents, _ := decode.File(file)
+		values, _ := decode.Values(documents)
 		var k struct {
 			Patches               []struct{ Path string }
 			PatchesJSON6902       []struct{ Path string } `json:"patchesJson6902"`
 			PatchesStrategicMerge []string                `json:"patchesStrategicMerge"`
 			Configurations        []string
 		}
-		if yaml.Unmarshal(text, &k) != nil {
+		if len(values) == 0 || json.Unmarshal(values[0], &k) != nil {
 			continue
 		}
 		names := append(k.PatchesStrategicMerge, k.Configurations...)
