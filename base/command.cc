@@ -15,6 +15,7 @@ void Warn(absl::string_view message) {
     const bool control = static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
     line += control ? absl::CHexEscape(std::string(1, c)) : std::string(1, c);
   }
+  absl::StrReplaceAll({{"##[", "\\x23#["}}, &line);  // GitHub's runner would take it for a command.
   std::fprintf(stderr, "stopgap: %s\n", line.c_str());
 }
 

@@ -7,14 +7,19 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/version.h"
+#include "reports/render/colour.h"
 #include "reports/render/details.h"
 #include "reports/render/gate_text.h"
 #include "reports/render/sarif.pb.h"
+#include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 
@@ -122,11 +127,21 @@ struct Counts {
 
 // --- SARIF -----------------------------------------------------------------------------------
 
+// See: RFC 3986, section 3.3. A colon could pass for the end of a scheme.
+std::string UriOf(const std::string& file) {
+  std::string uri;
+  for (const char c : file) {
+    const bool is_plain = absl::ascii_isalnum(c) || absl::StrContains("/-._~+@", c);
+    uri += is_plain ? std::string(1, c) : absl::StrFormat("%%%02X", static_cast<unsigned char>(c));
+  }
+  return uri;
+}
+
 sarif::Location LocationOf(const std::string& source, const std::string& text) {
   sarif::Location location;
   const auto [file, line] = FileAndLine(source);
   sarif::PhysicalLocation* place = location.mutable_physical_location();
-  place->mutable_artifact_location()->set_uri(file);
+  place->mutable_artifact_location()->set_uri(UriOf(file));
   place->mutable_artifact_location()->set_uri_base_id("%SRCROOT%");
   place->mutable_region()->set_start_line(line > 0 ? line : 1);
   if (!text.empty()) location.mutable_message()->set_text(text);
@@ -173,43 +188,17 @@ sarif::Result SarifResult(const CauseReport& cause, const std::string& details) 
 
 // --- Markdown --------------------------------------------------------------------------------
 
-std::string MarkdownText(const std::string& text) {
-  return absl::StrReplaceAll(text, {{"\\", "\\\\"},
-                                    {"|", "\\|"},
-                                    {"*", "\\*"},
-                                    {"_", "\\_"},
-                                    {"`", "\\`"},
-                                    {"<", "&lt;"},
-                                    {"\n", " "}});
-}
-
-void AddCause(const CauseReport& cause, std::string& text) {
-  absl::StrAppend(&text, "\n### ", cause.number(), ". ", MarkdownText(cause.title()), "\n\n");
-  for (const Detail& detail : DetailsOf(cause)) {
-    absl::StrAppend(
-        &text, "- **", detail.label,
-        "**: ", detail.is_command ? absl::StrCat("`", detail.text, "`") : MarkdownText(detail.text),
-        "\n");
-  }
-  absl::StrAppend(&text, "\n<details><summary>Shortest trace</summary>\n\n```\n",
-                  TimelineText(cause.timeline()), "```\n\n</details>\n");
-}
-
-void AddList(const char* heading, const google::protobuf::RepeatedPtrField<std::string>& lines,
-             std::string& text) {
-  constexpr int kShown = 20;
-  if (lines.empty()) return;
-  absl::StrAppend(&text, "\n", heading, "\n\n");
-  for (int at = 0; at < lines.size() && at < kShown; ++at) {
-    absl::StrAppend(&text, "- ", MarkdownText(lines[at]), "\n");
-  }
-  if (lines.size() > kShown) absl::StrAppend(&text, "- and ", lines.size() - kShown, " more\n");
+// Returns a block of code. Its fence is longer than any in `text`, so nothing there is markup.
+std::string CodeBlock(const std::string& text) {
+  std::string fence = "````";
+  while (absl::StrContains(text, fence)) fence.append(fence.size(), '`');
+  return absl::StrCat(fence, "text\n", Printable(text), fence, "\n");
 }
 
 // --- GitHub ----------------------------------------------------------------------------------
 
 std::string CommandValue(const std::string& text) {
-  return absl::StrReplaceAll(text, {{"%", "%25"}, {"\r", "%0D"}, {"\n", "%0A"}});
+  return absl::StrReplaceAll(Printable(text), {{"%", "%25"}, {"\n", "%0A"}});
 }
 
 std::string CommandProperty(const std::string& text) {
@@ -257,8 +246,7 @@ std::string RenderSarif(const Result& result) {
     if (!rules.insert(cause.property()).second) continue;
     sarif::Rule* rule = driver->add_rules();
     rule->set_id(cause.property());
-    rule->mutable_short_description()->set_text(result.has_gate() ? cause.property()
-                                                                  : cause.title());
+    rule->mutable_short_description()->set_text(cause.property());
     rule->mutable_full_description()->set_text(cause.expected());
     rule->mutable_help()->set_text(cause.explain().empty() ? cause.expected() : cause.explain());
   }
@@ -301,22 +289,9 @@ std::string RenderMarkdown(const Result& result) {
       result.causes().empty()
           ? ""
           : "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
-  std::string text = absl::StrCat("## ", result.command(), ": ");
-  if (result.has_gate()) {
-    return absl::StrCat(text, result.verdict() == kReadable ? "passed" : result.verdict(),
-                        "\n\n````text\n", GateText(result), "````\n", download);
-  }
-  absl::StrAppend(&text, result.verdict(), "\n\n", MarkdownText(result.headline()), "\n\n",
-                  FiguresText(result.figures()), "\n");
-  for (const CauseReport& cause : result.causes()) AddCause(cause, text);
-  text += download;
-  AddList("**Inconclusive**", result.inconclusive(), text);
-  AddList("**Other problems**", result.problems(), text);
-  AddList("**Not checked**", result.incomplete(), text);
-  const std::vector<std::string> notices = NoticesOf(result);
-  if (!notices.empty()) text += "\n**Notes**\n\n";
-  for (const std::string& line : notices) absl::StrAppend(&text, "- ", MarkdownText(line), "\n");
-  return text;
+  return absl::StrCat(
+      "## ", result.command(), ": ", result.verdict() == kReadable ? "passed" : result.verdict(),
+      "\n\n", CodeBlock(result.has_gate() ? GateText(result) : RenderTerminal(result)), download);
 }
 
 std::string RenderGitHubAnnotations(const Result& result) {

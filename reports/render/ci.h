@@ -17,8 +17,7 @@ std::string RenderJunit(const Result& result);
 // and with the trace as a code flow. Notices become tool execution notifications.
 std::string RenderSarif(const Result& result);
 
-// Returns Markdown for a job summary or pull request. That of `try` has the verdict, then each
-// cause with its trace collapsed.
+// Returns Markdown for a job summary or pull request: the terminal's text in a block of code.
 std::string RenderMarkdown(const Result& result);
 
 // Returns GitHub Actions workflow commands (::error, ::notice) to print on standard output.

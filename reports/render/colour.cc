@@ -7,6 +7,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 
 namespace reports {
@@ -61,9 +63,23 @@ std::string Coloured(const std::string& text) {
 
 std::string Printable(const std::string& text) {
   std::string printable;
-  for (const char c : text) {
-    const bool is_control = absl::ascii_iscntrl(c) && c != '\n' && c != '\t';
-    printable += is_control ? absl::CHexEscape(std::string(1, c)) : std::string(1, c);
+  bool starts_line = true;  // Apart from white space, which GitHub's runner ignores too.
+  for (absl::string_view rest = text; !rest.empty();) {
+    const char c = rest[0];
+    const bool is_c0 = absl::ascii_iscntrl(c) && c != '\n' && c != '\t';
+    const bool is_c1 = c == '\xC2' && rest.size() > 1 && (rest[1] & 0xE0) == 0x80;
+    const bool is_command =
+        (starts_line && absl::StartsWith(rest, "::")) || absl::StartsWith(rest, "##[");
+    const size_t size = is_c1 ? 2 : 1;
+    if (is_command) {
+      absl::StrAppendFormat(&printable, "\\x%02x", c);
+    } else if (is_c0 || is_c1) {
+      printable += absl::CHexEscape(rest.substr(0, size));
+    } else {
+      printable += c;
+    }
+    starts_line = c == '\n' || (starts_line && !absl::ascii_isgraph(c));
+    rest.remove_prefix(size);
   }
   return printable;
 }

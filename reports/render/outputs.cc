@@ -10,6 +10,7 @@
 #include "reports/render/ci.h"
 #include "reports/render/json.h"
 #include "reports/render/page.h"
+#include "reports/render/repository.h"
 #include "reports/result.h"
 
 namespace reports {
@@ -23,6 +24,8 @@ bool HasNonJsonContent(const std::string& file) {
 }
 
 std::string JsonFileOf(const Result& result) { return WithChecksum(ToJson(result)); }
+
+std::string SarifFileOf(const Result& result) { return RenderSarif(WithRepositoryPaths(result)); }
 
 }  // namespace
 
@@ -59,7 +62,7 @@ bool WriteOutputs(const OutputFiles& files, const Result& result, const Result* 
   };
   write(files.json, JsonFileOf, result);
   write(files.junit, RenderJunit, result);
-  write(files.sarif, RenderSarif, result);
+  write(files.sarif, SarifFileOf, result);
   write(files.summary, RenderMarkdown, result);
   write(files.html, RenderHtml, html_result == nullptr ? result : *html_result);
   return written;
@@ -67,7 +70,7 @@ bool WriteOutputs(const OutputFiles& files, const Result& result, const Result* 
 
 void PrintAnnotations(const Result& result) {
   if (base::GetEnv("GITHUB_ACTIONS") != "true") return;
-  std::fputs(RenderGitHubAnnotations(result).c_str(), stdout);
+  std::fputs(RenderGitHubAnnotations(WithRepositoryPaths(result)).c_str(), stdout);
 }
 
 }  // namespace reports
