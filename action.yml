@@ -20,7 +20,7 @@ runs:
         digest=$(find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum)
         echo "key=stopgap-${digest%% *}" >>"$GITHUB_OUTPUT"
     - id: cache
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v6
       with:
         key: ${{ steps.source.outputs.key }}
         path: ${{ runner.temp }}/stopgap
@@ -43,7 +43,7 @@ runs:
         fi
     # Saved now, because a job that finds a bug fails, and would save nothing at its end.
     - if: steps.cache.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v6
       with:
         key: ${{ steps.source.outputs.key }}
         path: ${{ runner.temp }}/stopgap

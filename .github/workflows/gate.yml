@@ -28,11 +28,11 @@ jobs:
     timeout-minutes: 45
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: tools/install build
       - run: tools/bazel build --config=ci //gate/cli:stopgap-gate_anywhere
       - run: cp bazel-bin/gate/cli/stopgap-gate_anywhere stopgap-gate
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ inputs.name }}-program
           path: stopgap-gate
@@ -46,8 +46,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 300
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: ${{ inputs.name }}-program
       # The merge decides the verdict. A shard fails only if it leaves no result.
@@ -62,7 +62,7 @@ jobs:
           ./stopgap-gate gate "${flags[@]}" --shard "$SHARD/$SHARDS" --parallel "$(nproc)" \
             --json "shard-$SHARD.json" || test -s "shard-$SHARD.json"
         shell: bash
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ inputs.name }}-shard-${{ matrix.shard }}
           path: shard-${{ matrix.shard }}.json
@@ -73,10 +73,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 2  # For a pull request, HEAD^ is the base.
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: ${{ inputs.name }}-*
           merge-multiple: true
@@ -88,7 +88,7 @@ jobs:
             export STOPGAP_CHANGED_SINCE
           fi
           ./stopgap-gate merge shard-*.json --summary "$GITHUB_STEP_SUMMARY" --html report.html
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: schedules-${{ inputs.name }}

@@ -13,7 +13,7 @@ jobs:
     outputs:
       stages: ${{ steps.list.outputs.stages }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: |
           stages=$(tools/nightly --list | sed 's/.*/"&"/' | paste --serial --delimiters=,)
@@ -33,10 +33,10 @@ jobs:
     timeout-minutes: 360
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/nightly ${{ matrix.stage }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: schedules-${{ matrix.stage }}

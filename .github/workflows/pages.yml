@@ -18,9 +18,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: tools/docs/build_site.py
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: .stopgap/book/site
   deploy:
@@ -35,4 +35,4 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -12,11 +12,11 @@ jobs:
     timeout-minutes: 120
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: grep -F "kVersion[] = \"${GITHUB_REF_NAME#v}\"" base/version.h
       - run: .ci/run
       - run: tools/release/package && sha256sum stopgap-*.tar.gz >SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: |
@@ -28,7 +28,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes ./*

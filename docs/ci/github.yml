@@ -12,14 +12,16 @@ on:
     - cron: '17 2 * * *'
 permissions:
   contents: read
+  # Only for the upload of SARIF. A private repository needs both.
   security-events: write
+  actions: read
 jobs:
   crash-test:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'pull_request' && 60 || 180 }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5  # Caches Go build outputs.
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7  # Caches Go build outputs.
         with:
           go-version-file: go.mod
       - uses: OWNER/stopgap@COMMIT
@@ -27,11 +29,13 @@ jobs:
           stopgap try ${{ github.event_name == 'pull_request' && '--max-runs 60' || '' }}
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY"
-      - uses: github/codeql-action/upload-sarif@v3
-        if: always()
+      # A private repository accepts SARIF only with GitHub Code Security. If you have that, delete
+      # the second condition. The job's annotations and its summary need no upload.
+      - uses: github/codeql-action/upload-sarif@v4
+        if: ${{ !cancelled() && github.event.repository.visibility == 'public' && hashFiles('crash-test.sarif') != '' }}
         with:
           sarif_file: crash-test.sarif
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: crash-test
