@@ -107,7 +107,8 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
       "Further schedules of try. Any of them, and FILE, may be a directory");
   AddDesign(command, flags.design);
   command.AddSwitch("--all", flags.all,
-                    "Show every step, also of the scenario's set-up, and every changed field");
+                    "Show every step, also of the scenario's set-up, and every changed field. For "
+                    "a schedule of `try`, show the controller's whole log");
   const auto set_step = [&flags](const std::string& text) {
     if (absl::SimpleAtoi(text, &flags.step.emplace())) return absl::OkStatus();
     return base::UsageError("expected a whole number, got \"", text, "\"");

@@ -126,7 +126,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   }
   add("replay", cause.replay(), /*is_command=*/true);
   add("blame", cause.blame(), /*is_command=*/true);
-  if (!cause.saved_file().empty()) add("log", cause.saved_file(0), /*is_command=*/true);
+  if (!cause.saved_file().empty()) add("objects", cause.saved_file(0), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
   return details;
 }

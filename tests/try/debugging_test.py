@@ -59,17 +59,7 @@ def test_the_page_opens_at_the_fault_and_shows_both_runs(page):
     assert any(CREATE in text for text in texts(page, ".row > .only"))
     assert "Job default/backup-*2 exists only in the failing run" in texts(page, ".pane")[0]
     for pane in texts(page, ".panes .pane"):
-        for part in ("Job default/backup-* is created", "using <redacted>", "earlier lines"):
-            assert part in pane
-
-
-def test_a_step_shows_the_log_that_follows_it(page):
-    last = page.execute_script("""
-            const cause = structuredClone(findings[0]), steps = cause.comparison.failing;
-            for (const step of steps) step.log = step === steps.at(-1) ? ["an error"] : [];
-            showComparison(cause);
-            return steps.length - 1;""")
-    assert f"until step {last}\nan error" in texts(page, ".panes .pane")[0]
+        assert "Job default/backup-* is created" in pane
 
 
 def test_the_failing_runs_value_has_the_colour_of_an_error(page):
@@ -116,17 +106,22 @@ def test_the_page_of_try_fits_a_phone(page):
         assert browser.page_width(page, width) <= width
 
 
-def test_saves_whole_logs_and_objects_without_secret_values(campaign):
+def test_saves_objects_without_secret_values(campaign):
     saved = campaign.directory / "schedules/1"
     for name, starts in (("1", 2), ("1.reference", 1)):
-        lines = (saved / f"{name}.log").read_text().split("\n")
-        assert (lines.count("1"), lines.count("using <redacted>")) == (starts, starts)
         objects = json.loads((saved / f"{name}.objects.json").read_text())["items"]
         assert [one["kind"] for one in objects].count("Job") == starts
         assert [one["data"] for one in objects if one["kind"] == "Secret"] == [
             {"key": "<redacted>"}]
     for file in (*saved.iterdir(), *campaign.directory.glob("try.*")):
         assert not re.search(f"{PASSWORD}|{ENCODED}", file.read_text()), file
+
+
+def test_a_replay_shows_the_whole_log_without_secret_values(campaign, try_program):
+    run = subprocess.run([try_program, "replay", "schedules/1/1.schedule", "--trust", "--all"],
+                         cwd=campaign.directory, text=True, check=False, capture_output=True)
+    lines = run.stdout.split("\n")
+    assert (lines.count("1"), lines.count("using <redacted>")) == (2, 2)
 
 
 def test_kubectl_sees_the_paused_step(campaign, try_program):

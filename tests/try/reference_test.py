@@ -216,13 +216,15 @@ class TestCheck:
         project.configure(CONTROLLERS, "random-name", apply=["task.yaml"], crds=["crd.yaml"])
         project.stopgap(0, "check")
 
-    def test_try_saves_the_whole_log_of_a_controller_that_exits(self, project):
+    def test_only_check_saves_the_whole_log_of_a_controller_that_exits(self, project):
         project.configure("sh", "-c",
                           "seq 100; echo skipTLSVerify must be set; seq -f '  at %g' 30; exit 1")
         output = project.stopgap(2, "try")
         assert "the controller exited with code 1\n" in output
         assert "skipTLSVerify must be set\n" in output
-        assert "1\n2\n3\n" in project.read("schedules/1/reference.log")
+        assert list(project.root.glob("schedules/1/*.log")) == []
+        project.stopgap(2, "check")
+        assert "1\n2\n3\n" in project.read("schedules/2/reference.log")
 
     def test_try_saves_an_interrupted_reference_run(self, project):
         marker = "touch started; while :; do kubectl get tasks; done"
@@ -237,15 +239,15 @@ class TestCheck:
             output = run.stdout.read()
         assert run.returncode == 3, output
         assert "saved schedules/1/reference." in output
-        assert "using <redacted>" in project.read("schedules/1/reference.log")
         assert '"Pending"' in project.read("schedules/1/reference.objects.json")
         assert re.search(r"when it was interrupted, it had made \d+ writes", output)
 
-    def test_try_saves_the_log_of_a_webhook_that_does_not_start(self, project):
+    def test_check_saves_the_log_of_a_webhook_that_does_not_start(self, project):
         project.write("login.yaml", LOGIN)
         project.configure("sh", "-c", f"seq 100; echo using {PASSWORD}; exit 1",
                           apply=[str(EXAMPLES / "webhook.yaml"), "login.yaml", "task.yaml"])
-        assert re.search("(?s)no webhook at port 9443.*using <redacted>", project.stopgap(2, "try"))
+        assert re.search("(?s)no webhook at port 9443.*using <redacted>",
+                         project.stopgap(2, "check"))
         assert re.search("(?s)1\n2\n3\n.*using <redacted>", project.read("schedules/1/set-up.log"))
 
     def test_a_sample_that_the_controller_never_touches_is_a_problem(self, project):

@@ -21,6 +21,7 @@ absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
                            .example = flags.example,
                            .command = flags.command,
                            .allow_host_network = flags.allow_host_network,
+                           .saves_log = false,
                            .outputs = flags.outputs};
   for (const auto& [key, values] : {std::pair("crds", flags.crds), std::pair("apply", flags.apply),
                                     std::pair("env", flags.env)}) {
@@ -36,16 +37,17 @@ absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
   return try_::ReplayOptions{.test = std::move(test),
                              .paths = paths,
                              .save_regression = flags.save_regression,
+                             .shows_log = flags.all,
                              .trusts = flags.trust,
                              .pause_at = flags.pause_at};
 }
 
 absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
-  const bool has_flag_of_gate = flags.step || flags.all || flags.debug || !flags.blame.empty() ||
-                                flags.live || !flags.design.empty();
+  const bool has_flag_of_gate =
+      flags.step || flags.debug || !flags.blame.empty() || flags.live || !flags.design.empty();
   if (has_flag_of_gate) {
     return base::UsageError(
-        "--step, --all, --debug, --blame, --live and --design need a schedule of the gate");
+        "--step, --debug, --blame, --live and --design need a schedule of the gate");
   }
   ASSIGN_OR_RETURN(const try_::ReplayOptions options, ReplayOptionsOf(flags));
   const absl::StatusOr<int> code = try_::ReplayTry(options);
@@ -60,7 +62,10 @@ struct Dispatcher {
   ExitCode operator()(const try_::RecordOptions& options) const {
     return try_::RecordWorkload(options);
   }
-  ExitCode operator()(const try_::TryOptions& options) const { return try_::RunTry(options); }
+  ExitCode operator()(try_::TryOptions options) const {
+    options.saves_log = false;
+    return try_::RunTry(options);
+  }
   ExitCode operator()(const ReplayFlags& flags) const { return RunReplay(flags); }
   ExitCode operator()(const reports::MergeOptions& options) const {
     ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));

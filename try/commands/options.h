@@ -31,6 +31,7 @@ struct TryOptions {
   absl::Duration time_budget = absl::InfiniteDuration();
   bool is_verbose = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
+  bool saves_log = true;  // Of a reference run. `try` and `replay` do not, because CI runs them.
   reports::OutputFiles outputs = {};
 };
 
@@ -45,6 +46,7 @@ struct ReplayOptions {
   TryOptions test;
   std::vector<std::string> paths;    // Schedules, regressions, or directories of them.
   std::string save_regression = {};  // The name under which to keep the only one.
+  bool shows_log = false;
   bool trusts = false;  // Use a schedule's commands, paths and variables instead of the local ones.
   std::optional<uint32_t> pause_at = {};
 };

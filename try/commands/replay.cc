@@ -147,6 +147,7 @@ class ReplayCommand {
   // Returns the exit code. `shown` is the history of `trial` whose timeline to print.
   absl::StatusOr<int> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
                              Trial& trial) {
+    if (shown && options_.shows_log) trial.output.PrintLog(*shown);
     if (shown) trial.output.PrintHistory(*shown);
     const bool may_save = !regression_file_.empty() && !regression_.triggers().empty();
     bool has_diverged = false;

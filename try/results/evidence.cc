@@ -28,8 +28,6 @@ namespace {
 using ObjectDiffs = google::protobuf::RepeatedPtrField<reports::ObjectDiff>;
 using RunSteps = google::protobuf::RepeatedPtrField<reports::RunStep>;
 
-constexpr size_t kStepLogLinesMax = 50;
-
 // Compares snapshots. It numbers the values of Secrets, so that equal ones can be recognized.
 class Differ {
  public:
@@ -92,18 +90,11 @@ class Differ {
 
 using HistorySteps = std::vector<HistoryStep>;
 
-// Fills `steps` from `all`, the steps of `history`. Returns the whole log, in which a line marks
-// each step.
-std::string AddRunSteps(const History& history, const HistorySteps& all, SnapshotStore& snapshots,
-                        Differ& differ, RunSteps& steps) {
-  std::string text, before = history[0].request.snapshot;
-  std::vector<std::string> log;
-  size_t line = 0, segment = history.size();
+// Fills `steps` from `all`, the steps of `history`.
+void AddRunSteps(const History& history, const HistorySteps& all, SnapshotStore& snapshots,
+                 Differ& differ, RunSteps& steps) {
+  std::string before = history[0].request.snapshot;
   for (const HistoryStep& step : all) {
-    if (std::exchange(segment, step.segment) != step.segment) {
-      log = snapshots.LogOf(*history[segment].record);
-      line = 0;
-    }
     reports::RunStep& added = *steps.Add();
     added.set_actor(step.actor);
     added.set_label(step.label);
@@ -112,20 +103,7 @@ std::string AddRunSteps(const History& history, const HistorySteps& all, Snapsho
     *added.mutable_changes() =
         differ.Diff(snapshots.Get(before), snapshots.Get(step.snapshot), Differ::Match::kByUid);
     before = step.snapshot;
-    for (const size_t end = std::min(step.log_lines, log.size()); line < end; ++line) {
-      absl::StrAppend(&text, log[line], "\n");
-      if (end - line <= kStepLogLinesMax) {
-        added.add_log(log[line]);
-      } else {
-        added.set_log_omitted(added.log_omitted() + 1);
-      }
-    }
-    absl::StrAppend(&text, "---- step ", steps.size() - 1, ", ", step.actor, ": ", step.label,
-                    "\n");
-    for (const std::string& fault : step.faults)
-      absl::StrAppend(&text, "---- fault: ", fault, "\n");
   }
-  return text;
 }
 
 // Aligns the steps of the reference run and a failing one on a longest common subsequence.
@@ -211,6 +189,24 @@ std::string ReplayCommandOf(const SavedSchedule& saved) {
 
 }  // namespace
 
+std::string LogWithSteps(const History& history, SnapshotStore& snapshots) {
+  std::string text;
+  std::vector<std::string> log;
+  size_t line = 0, number = 0, segment = history.size();
+  for (const HistoryStep& step : StepsOf(history, snapshots)) {
+    if (std::exchange(segment, step.segment) != step.segment) {
+      log = snapshots.LogOf(*history[segment].record);
+      line = 0;
+    }
+    for (const size_t end = std::min(step.log_lines, log.size()); line < end; ++line)
+      absl::StrAppend(&text, log[line], "\n");
+    absl::StrAppend(&text, "---- step ", number++, ", ", step.actor, ": ", step.label, "\n");
+    for (const std::string& fault : step.faults)
+      absl::StrAppend(&text, "---- fault: ", fault, "\n");
+  }
+  return text;
+}
+
 void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report) {
   SnapshotStore& snapshots = search.session.snapshots();
@@ -221,9 +217,7 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
   Differ differ;
   const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
     const HistorySteps all = StepsOf(history, snapshots);
-    reports::CauseReport::File& log = *report.add_files();
-    log.set_suffix(name + ".log");
-    log.set_content(redactor.Redact(AddRunSteps(history, all, snapshots, differ, steps)));
+    AddRunSteps(history, all, snapshots, differ, steps);
     reports::CauseReport::File& objects = *report.add_files();
     objects.set_suffix(name + ".objects.json");
     objects.set_content(ObjectsFile(snapshots.StoredObjects(history.back().snapshot), redactor));
@@ -241,13 +235,14 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
 }
 
 SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
-                             const Environment& redactor, const std::string& title) {
+                             const Environment& redactor, const std::string& title,
+                             ReferenceLog wanted) {
   SnapshotStore& snapshots = search.session.snapshots();
   reports::ScheduleDirectory directory(schedule_dir);
   if (search.reference.run == nullptr) {
     const std::vector<std::string> log =
         snapshots.LogOf({.log = search.session.pool().failure().log()});
-    if (log.empty()) return {};
+    if (log.empty() || wanted == ReferenceLog::kOmitted) return {};
     return {directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"))};
   }
   const RunRecord& run = *search.reference.run;
@@ -268,18 +263,19 @@ SavedReference SaveReference(const std::string& schedule_dir, const SearchView& 
   Differ differ;
   const History history = {WholeRun({.snapshot = search.session.opened().snapshot()}, run)};
   const HistorySteps all = StepsOf(history, snapshots);
-  const std::string log = AddRunSteps(history, all, snapshots, differ, *steps.mutable_reference());
+  AddRunSteps(history, all, snapshots, differ, *steps.mutable_reference());
   Align(all, {}, steps);
   redactor.RedactFields(page);
   const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
   if (path.empty()) return {};
-  directory.Save("reference.log", redactor.Redact(log));
+  const bool has_log = wanted == ReferenceLog::kSaved;
+  if (has_log) directory.Save("reference.log", redactor.Redact(LogWithSteps(history, snapshots)));
   directory.Save("reference.objects.json",
                  ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
   directory.Save("reference.events.json", ObjectsFile(snapshots.EventsOf(run), redactor));
-  return {
-      .paths = std::filesystem::path(path).replace_extension("{html,log,objects.json,events.json}"),
-      .page = path};
+  return {.paths = std::filesystem::path(path).replace_extension(
+              absl::StrCat("{html,", has_log ? "log," : "", "objects.json,events.json}")),
+          .page = path};
 }
 
 std::string FindingFiles::SaveEarly(const std::string& schedule, const Session& session) {

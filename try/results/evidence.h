@@ -18,6 +18,12 @@ namespace try_ {
 void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report);
 
+// Returns the controller's whole output, in which a line marks each step. It is not redacted.
+std::string LogWithSteps(const History& history, SnapshotStore& snapshots);
+
+// A log may show a Secret in any encoding, so it stays out of the files that CI uploads.
+enum class ReferenceLog : uint8_t { kOmitted, kSaved };
+
 // Saves the page, log, objects and Events of the reference run in a new directory under
 // `schedule_dir`, or only the log if Open has failed. `title` heads the page.
 struct SavedReference {
@@ -25,7 +31,8 @@ struct SavedReference {
   std::string page = {};   // Empty if there is none.
 };
 SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
-                             const Environment& redactor, const std::string& title);
+                             const Environment& redactor, const std::string& title,
+                             ReferenceLog wanted);
 
 // Saves the findings of one campaign in a new directory. Prints a warning for a file that cannot be
 // written.

@@ -114,6 +114,10 @@ void Output::PrintHistory(const RunResult& run) const {
   std::puts("");
 }
 
+void Output::PrintLog(const RunResult& run) const {
+  Print(LogWithSteps(run.history, session_.snapshots()) + "\n");
+}
+
 std::string Output::ProblemOf(const Reference& reference) const {
   return Redactor().Redact(std::string(reference.status.message()));
 }
@@ -210,8 +214,8 @@ std::vector<std::string> Output::WithoutSecrets(std::vector<std::string> texts) 
 }
 
 SavedReference Output::Save(const std::string& schedule_dir, const SearchView& search,
-                            const std::string& title) const {
-  return SaveReference(schedule_dir, search, Redactor(), title);
+                            const std::string& title, ReferenceLog log) const {
+  return SaveReference(schedule_dir, search, Redactor(), title, log);
 }
 
 }  // namespace try_

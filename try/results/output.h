@@ -44,6 +44,7 @@ class Output {
 
   void Print(const std::string& text) const;
   void PrintHistory(const RunResult& run) const;  // Its timeline and its last output.
+  void PrintLog(const RunResult& run) const;      // The controller's whole output.
 
   // These return the parts of reports and files.
 
@@ -69,7 +70,7 @@ class Output {
 
   // See SaveReference in evidence.h.
   SavedReference Save(const std::string& schedule_dir, const SearchView& search,
-                      const std::string& title) const;
+                      const std::string& title, ReferenceLog log) const;
 
   // It hides only inherited values, which a schedule must be able to expand again.
   const Environment& environment() const { return session_.options().environment; }

@@ -175,15 +175,13 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
   std::vector<std::string> rows;
   for (const reports::Comparison::Row& row : runs.rows()) {
     const reports::RunStep& step = runs.failing(row.failing());
-    rows.push_back(
-        absl::StrCat(row.reference(), " ", step.label(), ": ", absl::StrJoin(step.log(), "; ")));
+    rows.push_back(absl::StrCat(row.reference(), " ", step.label()));
   }
-  // The log of the first process ends at its crash.
-  EXPECT_THAT(rows, testing::ElementsAre(
-                        "0 starts: ", "1 create Job default/a-*: about to create Job",
-                        "-1 restarts: ", "-1 create Job default/a-*: about to create Job",
-                        "2 update Task default/a (status) [status.job]: about to update Task",
-                        "3 converges: idle"));
+  EXPECT_THAT(rows,
+              testing::ElementsAre("0 starts", "1 create Job default/a-*", "-1 restarts",
+                                   "-1 create Job default/a-*",
+                                   "2 update Task default/a (status) [status.job]", "3 converges"));
+  EXPECT_THAT(result_.DebugString(), testing::Not(HasSubstr("about to create Job")));
   EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
   ASSERT_EQ(runs.failing(4).changes_size(), 1);
   EXPECT_EQ(runs.failing(4).changes(0).fields(0).path(), "status.job");
@@ -194,9 +192,8 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
 TEST_F(SearchResultTest, RedactsSecretValuesEverywhere) {
   Run("secret");
   const std::string all = result_.DebugString();
-  for (const char* shown :
-       {"data.key is <redacted>; it should be <another redacted value>", "using <redacted>",
-        "<redacted 1>", "<redacted 3>", "Service default/database-primary"}) {
+  for (const char* shown : {"data.key is <redacted>; it should be <another redacted value>",
+                            "<redacted 1>", "<redacted 3>", "Service default/database-primary"}) {
     EXPECT_THAT(all, HasSubstr(shown));
   }
   for (const char* value : {"-password", "cGFzc3dvcmQ", "YWJj", "\"abc\\"}) {

@@ -110,6 +110,28 @@ Environment::Environment(const std::vector<std::string>& entries) {
 
 void Environment::Hide(const std::string& value, const std::string& placeholder) {
   for (const std::string& form : FormsOf(value)) placeholders_.emplace(form, placeholder);
+  const std::string word(absl::StripAsciiWhitespace(value));
+  if (!word.empty() && word.size() < kRedactedBytesMin) short_values_.emplace(word, placeholder);
+}
+
+void Environment::HideShortValuesIn(const std::string& quotation) {
+  const std::string text = Redact(quotation);
+  const auto is_in_word = [&](size_t at) {
+    return at < text.size() && absl::ascii_isalnum(text[at]);
+  };
+  std::string hidden;
+  for (size_t at = 0; at < text.size();) {
+    // The longest value that fits comes first in this order.
+    const auto found = std::find_if(short_values_.rbegin(), short_values_.rend(), [&](auto& one) {
+      return text.compare(at, one.first.size(), one.first) == 0 &&
+             (at == 0 || !is_in_word(at - 1)) && !is_in_word(at + one.first.size());
+    });
+    const bool is_value = found != short_values_.rend();
+    hidden += is_value ? found->second : text.substr(at, 1);
+    at += is_value ? found->first.size() : 1;
+  }
+  if (hidden != text && quotation.size() >= kRedactedBytesMin)
+    placeholders_.emplace(quotation, hidden);
 }
 
 std::string Environment::Redact(std::string text) const {

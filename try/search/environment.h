@@ -23,6 +23,9 @@ class Environment {
 
   // Makes Redact replace `value` by `placeholder` too. Inherited values keep their placeholders.
   void Hide(const std::string& value, const std::string& placeholder);
+  // Makes Redact hide the short values too where it meets this text of a log, if they stand there
+  // as whole words. It follows the last Hide.
+  void HideShortValuesIn(const std::string& quotation);
 
   // Replaces inherited values by "${NAME}", also if they are escaped for JSON or a URL, in base64,
   // split into lines or cut off by "...". Values under kRedactedBytesMin stay.
@@ -38,6 +41,7 @@ class Environment {
   std::map<std::string, std::string> variables_;
   std::map<std::string, std::string> inherited_;                  // By placeholder.
   std::map<std::string, std::string, std::less<>> placeholders_;  // By form of a hidden value.
+  std::map<std::string, std::string> short_values_;               // Their placeholders.
 };
 
 }  // namespace try_

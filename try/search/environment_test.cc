@@ -20,6 +20,17 @@ TEST(TryEnvironmentTest, RedactsOnlyInheritedValues) {
   EXPECT_EQ(environment.Expand("${TEST_KEY}"), "very\"secret-value");
 }
 
+TEST(TryEnvironmentTest, HidesAShortValueOnlyAsAWordOfALoggedError) {
+  const std::string error = "login as u:pw7@db failed for pw77 and very-long-value";
+  Environment environment({});
+  environment.Hide("pw7\n", "<redacted>");
+  environment.Hide("very-long-value", "<redacted>");
+  environment.HideShortValuesIn(error);
+  EXPECT_EQ(environment.Redact("pw7 logs: " + error),
+            "pw7 logs: login as u:<redacted>@db failed for pw77 and <redacted>");
+  EXPECT_EQ(environment.Redact("login as u:pw7@d...").find("pw7@"), std::string::npos);
+}
+
 TEST(TryEnvironmentTest, RedactsAValueWhoseStartIsCutOff) {
   Environment environment({});
   environment.Hide("correct-horse-battery-staple", "<redacted>");

@@ -64,6 +64,14 @@ Environment RedactorOf(Session& session) {
   const std::string all_names = absl::StrJoin(names, " ");
   std::erase_if(values, [&](const std::string& one) { return absl::StrContains(all_names, one); });
   for (const std::string& value : values) environment.Hide(value, kRedactedSecret);
+  for (const RunRecord* run : runs) {
+    for (const protocol::LoggedError& error : run->observations.logged_errors()) {
+      environment.HideShortValuesIn(error.first().cause());
+      environment.HideShortValuesIn(error.first().text());
+    }
+    for (const std::string& panic : run->observations.panics())
+      environment.HideShortValuesIn(panic);
+  }
   return environment;
 }
 
