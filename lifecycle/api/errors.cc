@@ -1,6 +1,10 @@
 #include "lifecycle/api/errors.h"
 
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -9,6 +13,7 @@ namespace lifecycle::api {
 namespace {
 
 constexpr char kPayloadUrl[] = "operator.ptah.run/api-error";
+constexpr char kRequestUrl[] = "operator.ptah.run/request";
 
 absl::StatusCode PrintableCode(const ApiError& error) {
   switch (error.code) {
@@ -49,6 +54,24 @@ absl::Status ToStatus(const ApiError& error) {
   return status;
 }
 
+absl::Status DecodeError(int code, absl::string_view body) {
+  using nlohmann::json;
+  const json status = json::parse(body.begin(), body.end(), nullptr, /*allow_exceptions=*/false);
+  const auto text = [](const json& object, const char* name) {
+    const auto found = object.find(name);
+    return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+  };
+  if (text(status, "kind") != "Status") {
+    const absl::string_view start = absl::StripAsciiWhitespace(body).substr(0, 200);
+    return ToStatus({code, "", absl::StrCat("HTTP ", code, ": ", start)});
+  }
+  std::string reason = text(status, "reason");
+  const auto details = status.find("details");
+  if (reason == kNotFound && (details == status.end() || text(*details, "name").empty()))
+    reason.clear();
+  return ToStatus({code, reason, text(status, "message")});
+}
+
 std::optional<ApiError> ApiErrorOf(const absl::Status& status) {
   const absl::optional<absl::Cord> payload = status.GetPayload(kPayloadUrl);
   if (!payload) return std::nullopt;
@@ -62,8 +85,24 @@ std::optional<ApiError> ApiErrorOf(const absl::Status& status) {
   return error;
 }
 
+absl::Status WithRequest(absl::Status error, absl::string_view request) {
+  error.SetPayload(kRequestUrl, absl::Cord(request));
+  return error;
+}
+
+std::string RequestOf(const absl::Status& error) {
+  return std::string(error.GetPayload(kRequestUrl).value_or(absl::Cord()));
+}
+
+bool IsQuotaConflict(const ApiError& error) {
+  return error.code == 409 && error.reason == kConflict &&
+         absl::StartsWith(error.message, "Operation cannot be fulfilled on resourcequotas \"");
+}
+
 bool IsNotFound(const absl::Status& status) { return HasReason(status, 404, kNotFound); }
-bool IsConflict(const absl::Status& status) { return HasReason(status, 409, kConflict); }
+bool IsConflict(const absl::Status& status) {
+  return HasReason(status, 409, kConflict) && !IsQuotaConflict(*ApiErrorOf(status));
+}
 bool IsAlreadyExists(const absl::Status& status) { return HasReason(status, 409, kAlreadyExists); }
 
 }  // namespace lifecycle::api

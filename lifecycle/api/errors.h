@@ -29,6 +29,8 @@ inline constexpr char kTimeout[] = "Timeout";
 inline constexpr char kServerTimeout[] = "ServerTimeout";
 inline constexpr char kInternalError[] = "InternalError";
 inline constexpr char kBadRequest[] = "BadRequest";
+// The client's own reason, with code 0, for a request of which it has sent no byte.
+inline constexpr char kNotSent[] = "NotSent";
 
 // An error response. `code` is the HTTP status, or 0 if no response arrived (connection lost,
 // context cancelled). `reason` may be empty.
@@ -42,13 +44,24 @@ struct ApiError {
 // Returns a Status that carries `error`. The absl code is chosen for printing only.
 absl::Status ToStatus(const ApiError& error);
 
+// Returns the error for an HTTP response. The body is a Status or, as from priority and fairness or
+// a load balancer, any text. The reason NotFound is kept only if the Status names an object.
+absl::Status DecodeError(int code, absl::string_view body);
+
 // Returns the API error in `status`, or nullopt if it is OK or was not made by ToStatus.
 std::optional<ApiError> ApiErrorOf(const absl::Status& status);
 
+// Client names the request in its error, for example "create job/a". RequestOf returns that name,
+// or an empty string.
+absl::Status WithRequest(absl::Status error, absl::string_view request);
+std::string RequestOf(const absl::Status& error);
+
 // NotFound (404): the read or write saw no such object; nothing was stored.
 bool IsNotFound(const absl::Status& status);
-// Conflict (409): the precondition failed; nothing was stored.
+// Conflict (409): the precondition failed; nothing was stored. Not true of a quota's conflict.
 bool IsConflict(const absl::Status& status);
+// The same code and reason, because admission could not update a ResourceQuota; nothing was stored.
+bool IsQuotaConflict(const ApiError& error);
 // AlreadyExists (409): the name is taken, possibly by the caller's own earlier create.
 bool IsAlreadyExists(const absl::Status& status);
 

@@ -140,6 +140,7 @@ inline constexpr char kOperationStarted[] = "OperationStarted";
 inline constexpr char kUnresolvedRunRestored[] = "UnresolvedRunRestored";
 inline constexpr char kMigrationJobCleanupDeferred[] = "MigrationJobCleanupDeferred";
 inline constexpr char kJobCleanupRefused[] = "JobCleanupRefused";
+inline constexpr char kRequestFailed[] = "RequestFailed";
 inline constexpr char kRequestRefused[] = "RequestRefused";
 inline constexpr char kJobLeftBehind[] = "JobLeftBehind";
 inline constexpr char kLeaseLeftToExpire[] = "LeaseLeftToExpire";

@@ -22,9 +22,10 @@ inline constexpr char kEnvDispatchNotAfter[] = "PTAH_DISPATCH_NOT_AFTER";
 inline constexpr char kEnvExecutionNotAfter[] = "PTAH_EXECUTION_NOT_AFTER";
 // Whole seconds.
 inline constexpr char kEnvTerminationGrace[] = "PTAH_TERMINATION_GRACE_SECONDS";
-// Migration Apply: the approved sequence, "version:checksum" joined by commas
-// (expect-the-approved-sequence).
+// Migration Apply: the approved sequence, as in sequence.h (expect-the-approved-sequence).
 inline constexpr char kEnvExpectSequence[] = "PTAH_EXPECT_SEQUENCE";
+// Mutating operations only: the identity digest of the plan's database (name-the-opened-database).
+inline constexpr char kEnvExpectTarget[] = "PTAH_EXPECT_TARGET";
 // The operation's input artifact and verification policy.
 inline constexpr char kEnvArtifactReference[] = "PTAH_ARTIFACT_REFERENCE";
 inline constexpr char kEnvArtifactDigest[] = "PTAH_ARTIFACT_DIGEST";
@@ -39,6 +40,8 @@ inline constexpr char kEnvPlainHttp[] = "PTAH_PLAIN_HTTP";
 // The database URLs. They come from Secrets, which the manager never reads.
 inline constexpr char kEnvTargetUrl[] = "PTAH_TARGET_URL";
 inline constexpr char kEnvDevUrl[] = "PTAH_DEV_URL";
+// "true" if the user has declared that the target's pooler keeps sessions (hold-the-database-lock).
+inline constexpr char kEnvProxyKeepsSessions[] = "PTAH_PROXY_KEEPS_SESSIONS";
 // The engine of the database.
 inline constexpr char kEnvEngine[] = "PTAH_ENGINE";
 // Database session settings. Omitted unless the resource specifies them.
@@ -69,6 +72,8 @@ inline constexpr char kInvalidArtifact[] = "InvalidArtifact";
 inline constexpr char kStatementFailed[] = "StatementFailed";
 // Another session has kept the database lock for too long (hold-the-database-lock).
 inline constexpr char kDatabaseLocked[] = "DatabaseLocked";
+// The URL leads to another database than the plan's (name-the-opened-database).
+inline constexpr char kWrongDatabase[] = "WrongDatabase";
 }  // namespace error_code
 
 // At the deadline the executor signals its child to stop, and kills it after this fraction of the

@@ -5,6 +5,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/refusal.h"
+#include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/create_class.h"
 
 namespace lifecycle::dispatch {
@@ -18,7 +19,11 @@ absl::StatusOr<api::Stored<api::Job>> SetCleanupTtl(const api::Stored<api::Job>&
   absl::StatusOr<api::Stored<api::Job>> set =
       context.client.Patch(job, std::move(next), api::Subresource::kMain, site);
   if (api::IsNotFound(set.status())) return job;
-  if (!rules::MayBePersistent(set.status())) return set;
+  // A brief outage of a webhook must not cost the TTL, nor a long one the Job's result.
+  const bool has_waited =
+      rules::WasRefused(set.status()) &&
+      context.client.WallMs() - EndOf(*job).at_ms >= 1000 * context.timing.cleanup_ttl_seconds;
+  if (!has_waited && !rules::MayBePersistent(set.status())) return set;
   ReportRefusal(set.status(), api::event::kJobCleanupRefused,
                 {api::Kind::kJob, job->metadata().namespace_(), job->metadata().name()},
                 context.client);

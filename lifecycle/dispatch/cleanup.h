@@ -18,8 +18,8 @@ namespace lifecycle::dispatch {
 
 // Sets the TTL to `context.timing.cleanup_ttl_seconds` and returns the stored Job. The Job must
 // match its claim, or the webhook rejects the patch. Returns `job` unchanged if it already has a
-// TTL, no longer exists, or the patch is persistently rejected (which emits a Warning Event).
-// Returns any other API error.
+// TTL, no longer exists, or the patch is refused for good (which emits a Warning Event). A refusal
+// that usually passes counts as such once the TTL would have expired. Returns any other API error.
 absl::StatusOr<api::Stored<api::Job>> SetCleanupTtl(const api::Stored<api::Job>& job,
                                                     const Context& context,
                                                     api::Site site = api::Site::Here());

@@ -93,9 +93,9 @@ struct PodEvidence {
   std::string why_failed;
   bool all_stopped = true;  // Every Pod counted has stopped.
 
-  // Returns whether there is exactly one valid Pod, and its executor terminated or was refused.
+  // Returns whether there is exactly one valid Pod, and its executor terminated.
   bool ExecutorEndProven() const {
-    return problem == EvidenceProblem::kNone && pod_count == 1 && (trusted || !refusal.empty());
+    return problem == EvidenceProblem::kNone && pod_count == 1 && trusted;
   }
 };
 

@@ -77,13 +77,13 @@ TEST_F(EvidenceTest, APodWhoseExecutorNeverTerminatedIsNotTrusted) {
 }
 
 // The kubelet reports this when it cannot find the container.
-TEST_F(EvidenceTest, APodThatItsNodeRefusedHasNoExecutor) {
+TEST_F(EvidenceTest, APodThatItsNodeRefusedMayHaveAnExecutor) {
   api::Pod pod = PodOf("p", "Failed");
   pod.mutable_status()->set_reason("OutOfcpu");
   store_.Put(pod);
   EXPECT_EQ(Collect().refusal, "OutOfcpu");
   EXPECT_FALSE(Collect().trusted);
-  EXPECT_TRUE(Collect().ExecutorEndProven());
+  EXPECT_FALSE(Collect().ExecutorEndProven());
 }
 
 TEST_F(EvidenceTest, APodThatWasFailedOnALostNodeMayHaveAnExecutor) {
@@ -91,6 +91,7 @@ TEST_F(EvidenceTest, APodThatWasFailedOnALostNodeMayHaveAnExecutor) {
     api::Pod pod = PodOf("p", "Failed");
     pod.mutable_status()->set_reason(reason);
     store_.Put(pod);
+    EXPECT_EQ(Collect().refusal, "");
     EXPECT_FALSE(Collect().ExecutorEndProven()) << reason;
   }
 }

@@ -1,5 +1,7 @@
 #include "lifecycle/dispatch/refusal.h"
 
+#include <string>
+
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
@@ -18,6 +20,11 @@ bool IsCausedByStoredState(const absl::Status& error) {
   return is_definite && !api::ApiErrorOf(error);
 }
 
+std::string WithItsRequest(const absl::Status& error) {
+  const std::string request = api::RequestOf(error);
+  return absl::StrCat(request, request.empty() ? "" : ": ", error.message());
+}
+
 }  // namespace
 
 void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
@@ -26,13 +33,17 @@ void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const 
   client.Event(
       about, true, reason,
       absl::StrCat("the API server rejected the request; an administrator may need to allow it: ",
-                   api::ApiErrorOf(refusal)->message));
+                   WithItsRequest(refusal)));
 }
 
 api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,
                               api::Client& client) {
   if (rules::MayBePersistent(ended.status)) {
     ReportRefusal(ended.status, api::event::kRequestRefused, resource, client);
+  } else if (api::ApiErrorOf(ended.status) && !api::RequestOf(ended.status).empty()) {
+    client.Journal("report-a-refusal");
+    client.Event(resource, true, api::event::kRequestFailed,
+                 "a request has failed, and is retried: " + WithItsRequest(ended.status));
   } else if (IsCausedByStoredState(ended.status)) {
     client.Journal("report-a-failed-pass");
     client.Event(resource, true, kReconcileFailed, ended.status.message());

@@ -1,4 +1,4 @@
-// Reports persistent API rejections as Warning Events.
+// Reports failed requests as Warning Events.
 //
 // A cluster policy, missing RBAC permission, exhausted quota or third-party webhook can reject a
 // write until an administrator intervenes. The Event shows users the server's message, which would
@@ -21,7 +21,7 @@ namespace lifecycle::dispatch {
 void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client);
 
-// Emits a Warning Event for `resource` if the pass failed with a possibly persistent rejection.
+// Emits a Warning Event for `resource` if the pass failed on a request, or on what it read.
 // Returns `ended` unchanged.
 api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource, api::Client& client);
 

@@ -16,6 +16,7 @@
 #include "lifecycle/api/quantity.h"
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/api/sequence.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/rules/operation.h"
@@ -38,6 +39,9 @@ constexpr char kRunnerContainer[] = "runner";
 constexpr char kRunnerVolume[] = "runner";
 constexpr char kRunnerPath[] = "/ptah/runner";
 constexpr char kPlanPath[] = "/ptah/plan";
+
+// The user and group `nonroot` of distroless images. An image without a user would run as root.
+constexpr int64_t kUnprivilegedId = 65532;
 
 // From this revision of the builder on, the runner verifies what it installed before the executor
 // starts.
@@ -190,9 +194,25 @@ void SetServerDefaults(api::JobSpec* spec) {
   api::PodSpec* pod = spec->mutable_template_()->mutable_spec();
   pod->set_dns_policy("ClusterFirst");
   pod->set_scheduler_name("default-scheduler");
-  pod->mutable_security_context();
   for (Container& container : *pod->mutable_init_containers()) SetServerDefaults(&container);
   for (Container& container : *pod->mutable_containers()) SetServerDefaults(&container);
+}
+
+// Meets the Pod Security level `restricted`. A compute quota also checks init containers, and
+// counts only the largest container, because they do not run together.
+void Confine(const Parts& parts, api::PodSpec* pod) {
+  api::PodSecurityContext* security = pod->mutable_security_context();
+  security->set_run_as_non_root(true);
+  security->set_run_as_user(kUnprivilegedId);
+  security->set_run_as_group(kUnprivilegedId);
+  security->mutable_seccomp_profile()->set_type("RuntimeDefault");
+  for (auto* containers : {pod->mutable_init_containers(), pod->mutable_containers()}) {
+    for (Container& container : *containers) {
+      container.mutable_security_context()->set_allow_privilege_escalation(false);
+      container.mutable_security_context()->mutable_capabilities()->add_drop("ALL");
+      *container.mutable_resources() = parts.execution.resources();
+    }
+  }
 }
 
 // Adds an init container that copies the runner into a volume shared with the stock Ptah image.
@@ -215,7 +235,6 @@ Container* AddExecutor(const Parts& parts, api::PodSpec* pod) {
   executor->set_name(api::kExecutorContainer);
   executor->set_image(parts.configuration.executor_image);
   executor->add_command(absl::StrCat(kRunnerPath, "/run"));
-  if (parts.execution.has_resources()) *executor->mutable_resources() = parts.execution.resources();
   api::VolumeMount* mount = executor->add_volume_mounts();
   mount->set_name(kRunnerVolume);
   mount->set_mount_path(kRunnerPath);
@@ -251,6 +270,7 @@ void SetEnvironment(const Parts& parts, Container* executor) {
   AddInstant(executor, api::kEnvDispatchNotAfter, claim.dispatch_not_after_ms());
   AddInstant(executor, api::kEnvExecutionNotAfter, claim.execution_not_after_ms());
   AddEnv(executor, api::kEnvTerminationGrace, absl::StrCat(GraceSeconds(claim)));
+  AddEnvIfSet(executor, api::kEnvExpectTarget, claim.target_identity_digest());
 }
 
 void SetScheduling(const Parts& parts, api::PodSpec* pod) {
@@ -291,6 +311,7 @@ Container* Build(const Parts& parts, Job* job) {
   AddRunner(parts, pod);
   Container* executor = AddExecutor(parts, pod);
   SetEnvironment(parts, executor);
+  Confine(parts, pod);
   SetServerDefaults(spec);
   return executor;
 }
@@ -311,6 +332,9 @@ void AddTarget(const Parts& parts, Container* executor) {
   const api::SecretKeySelector& url =
       parts.claim.has_target() ? parts.claim.target().url_from() : parts.target.url_from();
   AddSecret(executor, api::kEnvTargetUrl, url);
+  if (parts.claim.target().proxy_keeps_sessions()) {
+    AddEnv(executor, api::kEnvProxyKeepsSessions, "true");
+  }
 }
 
 // Sets a PtahSchema's database settings. All but the transaction mode come from the claim, so spec
@@ -323,16 +347,6 @@ void SetScope(const api::SchemaPolicy& policy, const ActiveOperation& claim, Con
   if (claim.type() == api::operation::kApply) {
     AddEnvIfSet(executor, api::kEnvTransactionMode, policy.transaction_mode());
   }
-}
-
-// Formats the approved sequence for the runner (expect-the-approved-sequence).
-std::string SequenceOf(const api::PtahMigrationPlanSpec& plan) {
-  std::string sequence;
-  for (const api::PlannedMigration& migration : plan.migrations()) {
-    absl::StrAppend(&sequence, sequence.empty() ? "" : ",", migration.version(), ":",
-                    migration.checksum());
-  }
-  return sequence;
 }
 
 // Mounts one ConfigMap per plan chunk, named after the chunk
@@ -425,7 +439,8 @@ absl::StatusOr<Job> BuildMigrationJob(const api::PtahMigration& migration,
     AddEnvIfSet(executor, api::kEnvTransactionMode, policy.transaction_mode());
   }
   if (parts.operation.mutating) {
-    AddEnv(executor, api::kEnvExpectSequence, SequenceOf(plan->spec()));
+    AddEnv(executor, api::kEnvExpectSequence,
+           api::FittedSequence(api::SequenceOf(plan->spec().migrations())));
   }
   return job;
 }

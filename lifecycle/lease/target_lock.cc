@@ -308,7 +308,7 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
       case rules::AttemptResult::kConcurrentUpdate:
         return ConcurrentUpdate();
       case rules::AttemptResult::kError:
-        if (decision.step != rules::LeaseStep::kRenew || !rules::MayBePersistent(attempt.written)) {
+        if (decision.step != rules::LeaseStep::kRenew || !rules::WasRefused(attempt.written)) {
           return attempt.written;
         }
         return Acquisition{.acquired = true,

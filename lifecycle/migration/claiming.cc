@@ -32,6 +32,7 @@ ActiveOperation NewClaim(const char* type, const std::optional<VerificationPolic
 void BindTarget(Pass& pass, ActiveOperation& claim) {
   claim.mutable_target()->set_engine(pass.spec().target().engine());
   *claim.mutable_target()->mutable_url_from() = pass.spec().target().url_from();
+  claim.mutable_target()->set_proxy_keeps_sessions(pass.spec().target().proxy_keeps_sessions());
   *claim.mutable_source() = pass.status().artifact();
 }
 

@@ -905,7 +905,7 @@ TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimFails) {
 
 // docs/lifecycle/objects.md#ptahmigrationplan: what the API server would refuse is never written.
 TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
-  for (const int files : {256, 257}) {
+  for (const int files : {4096, 4097}) {
     MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
     std::vector<int64_t> pending;
     for (int file = 0; file < files; ++file) pending.push_back(4 + file);
@@ -913,7 +913,7 @@ TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
     history.mutable_migration_history()->set_fingerprint(TestDigest('9'));
     fixture.EndJobWithFrame(history);
     fixture.Pass();
-    EXPECT_EQ(fixture.status().has_plan(), files == 256);
+    EXPECT_EQ(fixture.status().has_plan(), files == 4096);
   }
   MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
   api::FramePayload history = fixture.HistoryFrame({4});

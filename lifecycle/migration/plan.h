@@ -24,7 +24,8 @@
 namespace lifecycle::migration {
 
 inline constexpr int64_t kPlanContractVersion = 1;
-inline constexpr int kPlanMigrationsMax = 256;
+// A plan takes about 250 bytes for each file, and etcd stores objects of up to 1.5 MiB.
+inline constexpr int kPlanMigrationsMax = 4096;
 
 using StoredPlan = api::Stored<api::PtahMigrationPlan>;
 using Pending = google::protobuf::RepeatedPtrField<api::PlannedMigration>;

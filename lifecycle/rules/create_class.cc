@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
@@ -34,9 +35,21 @@ bool WebhookCouldNotBeCalled(const CreateResponse& response) {
          NamesAWebhook(response.message, "failed calling webhook \"", "");
 }
 
+// Priority and fairness answers in plain text. Another 429 may come from a proxy, after the write.
+bool WasThrottled(const CreateResponse& response) {
+  return response.reason == api::kTooManyRequests ||
+         (response.reason.empty() &&
+          response.message == "HTTP 429: Too many requests, please try again later.");
+}
+
 bool EndedBeforeStorage(const CreateResponse& response) {
+  if (response.code == 0) return response.reason == api::kNotSent;
+  if (api::IsQuotaConflict(
+          {response.code, std::string(response.reason), std::string(response.message)})) {
+    return true;
+  }
   if (WebhookDenied(response) || WebhookCouldNotBeCalled(response)) return true;
-  if (response.code == 429) return response.reason == api::kTooManyRequests;
+  if (response.code == 429) return WasThrottled(response);
   return std::find(std::begin(kRefusals), std::end(kRefusals), response.code) !=
          std::end(kRefusals);
 }
@@ -60,10 +73,15 @@ CreateClass ClassifyCreate(const absl::Status& status) {
       CreateResponse{.code = error->code, .reason = error->reason, .message = error->message});
 }
 
+bool WasRefused(const absl::Status& response) {
+  return ClassifyCreate(response) == CreateClass::kRefusedBeforeStoring &&
+         api::ApiErrorOf(response)->code != 404;
+}
+
 bool MayBePersistent(const absl::Status& response) {
-  const std::optional<api::ApiError> error = api::ApiErrorOf(response);
-  return error && error->code != 404 && error->code != 429 && error->code < 500 &&
-         ClassifyCreate(response) == CreateClass::kRefusedBeforeStoring;
+  if (!WasRefused(response)) return false;
+  const api::ApiError error = *api::ApiErrorOf(response);
+  return error.code != 0 && error.code != 429 && error.code < 500 && !api::IsQuotaConflict(error);
 }
 
 }  // namespace lifecycle::rules

@@ -36,9 +36,11 @@ CreateClass ClassifyCreate(const CreateResponse& response);
 // is kAmbiguous.
 CreateClass ClassifyCreate(const absl::Status& status);
 
-// Returns true if a write of any kind was refused before storage for a reason that may persist,
-// such as missing RBAC permissions. Returns false for 404, 429 and 5xx, which include a webhook
-// that is unreachable during a rollout.
+// Returns true if a write of any kind was refused before storage, other than with a 404.
+bool WasRefused(const absl::Status& response);
+
+// Returns true if such a refusal is a decision, as by RBAC, which a retry will meet again. The
+// others usually pass: throttling, a quota's conflict, and an unreachable server or webhook.
 bool MayBePersistent(const absl::Status& response);
 
 }  // namespace lifecycle::rules

@@ -101,13 +101,35 @@ class Writer {
     Each(pod.tolerations(), [this](const api::Toleration& one) { Toleration(one); });
     All(pod.node_selector());
     out_.Text(pod.node_name()).Text(pod.dns_policy()).Text(pod.scheduler_name());
-    if (Present(pod.has_security_context())) Unknown(pod.security_context());
+    if (Present(pod.has_security_context())) Security(pod.security_context());
     if (Present(pod.has_enable_service_links())) out_.Bool(pod.enable_service_links());
     if (Present(pod.has_priority())) out_.Int(pod.priority());
     out_.Text(pod.preemption_policy());
     Each(pod.image_pull_secrets(), [this](const auto& secret) { out_.Text(secret.name()); });
     All(pod.overhead());
     Unknown(pod);
+  }
+
+  // Stored snapshots have digests of templates without security settings. So these settings are
+  // appended like unknown fields, and add no bytes if they are absent.
+  template <class Settings>
+  void Append(const Settings& settings) {
+    unknown_.Int(out_.bytes().size()).Text("").Message(settings);
+  }
+
+  void Security(const api::PodSecurityContext& context) {
+    if (context.has_run_as_non_root() || context.has_run_as_user() || context.has_run_as_group() ||
+        context.has_seccomp_profile()) {
+      Append(context);
+    }
+    Unknown(context);
+    Unknown(context.seccomp_profile());
+  }
+
+  void Security(const api::SecurityContext& context) {
+    Append(context);
+    Unknown(context);
+    Unknown(context.capabilities());
   }
 
   void Toleration(const api::Toleration& toleration) {
@@ -137,6 +159,7 @@ class Writer {
     out_.Text(container.termination_message_path())
         .Text(container.termination_message_policy())
         .Text(container.image_pull_policy());
+    if (container.has_security_context()) Security(container.security_context());
   }
 
   void Variable(const api::EnvVar& variable) {

@@ -61,6 +61,7 @@ absl::string_view RegistryOf(absl::string_view reference) {
 void ConnectAsSpecified(const Pass& pass, ActiveOperation& claim) {
   const api::PtahSchemaSpec& spec = pass.spec();
   *claim.mutable_target()->mutable_url_from() = spec.target().url_from();
+  claim.mutable_target()->set_proxy_keeps_sessions(spec.target().proxy_keeps_sessions());
   // The credentials for one registry must not be sent to another.
   if (RegistryOf(spec.desired().oci_ref()) == RegistryOf(claim.source().resolved_reference())) {
     api::OciAccess source = SourceAccess(pass.schema());

@@ -104,6 +104,7 @@ api::OciAccess SourceAccess(const api::PtahSchema& schema) {
 api::TargetBinding TargetOf(const api::PtahSchema& schema) {
   api::TargetBinding target;
   target.set_engine(schema.spec().target().engine());
+  target.set_proxy_keeps_sessions(schema.spec().target().proxy_keeps_sessions());
   if (schema.spec().target().has_url_from()) {
     *target.mutable_url_from() = schema.spec().target().url_from();
   }

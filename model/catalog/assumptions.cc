@@ -24,8 +24,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "next Apply holds the Lease. A migration file can then run twice.",
      .why = "A manager cannot distinguish a paused node from a dead one, and the operator's "
             "documentation lets the Lease expire. Only the database could reject the old holder.",
-     .mitigation = "Power off an unreachable node before removing its Pods, and let the database "
-                   "close idle sessions.",
+     .mitigation = "Power off an unreachable node before removing its Pods. The runner in "
+                   "`operator/` has the database end a session that is idle for 30 seconds.",
      .protects = "sql-runs-once one-executor-per-realm operator-stops-no-executor"},
     {.assumption = sim::Assumption::kSessionsHoldTheDatabaseLock,
      .name = "sessions-hold-the-database-lock",
@@ -43,9 +43,9 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "Kubernetes reports that the Pod has stopped, but only the database knows whether a "
             "statement is still running. No wait would be long enough.",
      .mitigation = "The runner in `operator/` meets this assumption. Ptah 58c9f30d does not, "
-                   "because it holds its lock on a second connection. Three things break the lock "
-                   "of any executor: a pooler in transaction mode, a reading on a replica, and a "
-                   "file that releases advisory locks, for example with `DISCARD ALL`.",
+                   "because it holds its lock on a second connection. The runner refuses a "
+                   "replica, a pooler and a file that releases the lock. Set `proxyKeepsSessions` "
+                   "only for a pooler in session mode.",
      .protects = "sql-runs-once one-executor-per-realm"},
     {.assumption = sim::Assumption::kLostCommitIsReported,
      .name = "lost-commit-is-reported",
@@ -190,17 +190,19 @@ constexpr AssumptionInfo kAssumptions[] = {
      .protects = "one-executor-per-realm"},
     {.assumption = sim::Assumption::kSecretIsNotRepointed,
      .name = "secret-is-not-repointed",
-     .statement = "A Secret leads to the same database from the reading for a plan until the start "
-                  "of that plan's Apply.",
-     .faults = "person { what: 'repoint' } world { other_database: true }",
+     .statement = "If an executor does not compare its database with the plan's, its Secret leads "
+                  "to the same database from the reading for that plan until the Apply starts.",
+     .faults = "world { other_database: true }",
      .scenarios = "schema-approved migration-approved",
-     .checked = "The Secret is repointed at any time. An Apply that reaches another database is "
-                "recorded as uncertain, and an edit of the spec never takes a plan there "
-                "(schema-repointed, migration-approved-then-repointed).",
+     .checked = "The Secret is repointed at any time, and the executor refuses the other database. "
+                "An Apply that runs there all the same is recorded as uncertain, and an edit of "
+                "the spec never takes a plan there (schema-repointed, "
+                "migration-approved-then-repointed).",
      .without = "SQL that was approved for one database runs on another.",
-     .why = "The kubelet reads the Secret when the Pod starts. The operator's documentation "
-            "compares the databases only afterwards, in the executor's report.",
-     .mitigation = "Put a new URL into a new Secret, and name that Secret in the spec."},
+     .why = "The kubelet reads the Secret when the Pod starts, so the manager can compare the "
+            "databases only afterwards, in the executor's report.",
+     .mitigation = "Use an executor that checks `PTAH_EXPECT_TARGET`, as the runner in `operator/` "
+                   "does."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "Each manager's clock is within 10 seconds of an executor's.",
@@ -225,11 +227,11 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "(schema-forbidden, migration-forbidden).",
      .without = "A claim never ends.",
      .why = "A manager can only retry.",
-     .mitigation = "Alert on the Warning Event `RequestRefused`."},
+     .mitigation = "Alert on the Warning Events `RequestRefused` and `RequestFailed`."},
     {.assumption = sim::Assumption::kCrdsKeepTheRecords,
      .name = "crds-keep-the-records",
-     .statement = "The installed CRDs define every status field that the manager writes, except "
-                  "possibly the dispatch mark.",
+     .statement = "While a manager runs, no CRD is replaced by one that lacks a status field other "
+                  "than the dispatch mark.",
      .faults = "person { what: 'install-crds' field: 'status.pendingObservation' }",
      .scenarios = "schema-always",
      .checked = "An outdated CRD drops `dispatchStarted`. The manager notices, and creates no Job "
@@ -238,7 +240,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "forgotten.",
      .why = "The API server drops an unknown field, and stores the rest of the write before the "
             "manager can see that.",
-     .mitigation = "Install a release's CRDs before its manager.",
+     .mitigation = "The manager checks the CRDs when it starts. Stop it before you install older "
+                   "ones.",
      .protects = "no-run-is-forgotten nothing-is-left-in-silence claim-or-record"},
     {.assumption = sim::Assumption::kWarningsAreDelivered,
      .name = "warnings-are-delivered",

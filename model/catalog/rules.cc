@@ -43,12 +43,13 @@ constexpr Named kPassesRules[] = {
               "which comes first because the write deletes the resource.",
      .exempt = "passes never read Events"},
     {.name = "report-a-refusal",
-     .definition = "If the API server rejects a write for a reason that may persist, emit a "
-                   "Warning Event with the server's message.",
-     .notes = "A rejection by a cluster policy, permission check, quota or third-party webhook "
-              "lasts until a user acts, and users rarely read the manager's log. Load shedding is "
-              "transient and is not reported. If the rejected write is the creation of a Job, the "
-              "status shows the message too, with the reason `JobRejected`."},
+     .definition = "If a request fails a pass, emit a Warning Event that names the request and has "
+                   "the server's message.",
+     .notes = "Users rarely read the manager's log. The reason is `RequestRefused` if a policy, a "
+              "permission check, a quota or a webhook has said no, and otherwise `RequestFailed`. "
+              "A conflict with another writer is not reported. If the request is the creation of "
+              "a Job, the status shows the message too, with the reason `JobRejected`: a refusal "
+              "at once, and any other failure once the claim is 10 seconds old."},
     {.name = "report-a-failed-pass",
      .definition = "If a pass fails because of what it read, emit the Warning Event "
                    "`ReconcileFailed` with the error.",
@@ -562,13 +563,12 @@ constexpr Named kOutcomesRules[] = {
      .notes = "Termination with the reason `ContainerStatusUnknown` does not count. It means that "
               "the kubelet cannot find the container, which may run until its deadline."},
     {.name = "give-up-a-refused-pod",
-     .definition = "If the kubelet failed the Pod without a container, report its reason and do "
-                   "not wait for a result or for the run's deadline. A reading has failed, and the "
-                   "outcome of an Apply is unknown.",
-     .notes =
-         "The Pod has the phase `Failed`, a reason such as `OutOfcpu`, and no container status. No "
-         "executor can be running, so a migration releases its Lease and a schema starts its "
-         "proof. One may have run before, because a restarted kubelet admits its Pods again."},
+     .definition = "If the kubelet failed the Pod without a container status, report its reason "
+                   "and do not wait for a result. A reading has failed, and the outcome of an "
+                   "Apply is unknown.",
+     .notes = "The Pod has the phase `Failed` and a reason such as `OutOfcpu`. Its executor may "
+              "still be running, because a restarted kubelet admits its Pods again. So the realm "
+              "stays held until the run's deadline."},
     {.name = "read-the-log",
      .definition = "Read the executor's log. On a transient error, emit the Event "
                    "`ResultUnreadable` and retry in five seconds.",
@@ -1393,7 +1393,8 @@ constexpr Named kExecutorRules[] = {
                    "session that sends the SQL. A run that cannot get it starts nothing.",
      .notes = "A statement can outlive its killed Pod and commit later. Its session keeps the lock "
               "until then, so no reading misses it and no Apply runs beside it. Both families use "
-              "one lock. A run waits for `policy.lockTimeout`, and then reports `DatabaseLocked`."},
+              "one lock. A run waits for `policy.lockTimeout`, and then reports `DatabaseLocked`. "
+              "It refuses a replica, and a pooler unless `target.proxyKeepsSessions` is set."},
     {.name = "expect-the-approved-sequence",
      .definition =
          "Run exactly what was approved, or nothing. If a migration's history changed "
@@ -1423,8 +1424,8 @@ constexpr Named kExecutorRules[] = {
                    "executor actually opened, if any.",
      .notes =
          "An edited Secret or a DNS change can point the URL at a different database than the "
-         "plan's. The executor cannot detect that, so it reports the database's identity and the "
-         "Job's coordination digest, and the controller compares both with the claim. The report "
+         "plan's. An Apply then starts nothing, and reports `WrongDatabase`. The controller also "
+         "compares the reported identity and coordination digest with the claim. The report "
          "is the frame in the container log. A migration's Apply then writes a termination summary "
          "as a fallback. A container killed between the two leaves only the frame."},
 };

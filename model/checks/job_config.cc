@@ -103,6 +103,9 @@ std::string FirstMismatch(const ResourceView& resource, const std::string& type,
   const std::string wrong = FirstMismatch(ExpectedOfArtifact(artifact), executor);
   if (!wrong.empty() || !WorksOnDatabase(type)) return wrong;
   if (!IsGiven(TargetOf(resource).url_from(), executor)) return "its database";
+  const EnvValues declared = {
+      {api::kEnvProxyKeepsSessions, TargetOf(resource).proxy_keeps_sessions() ? "true" : ""}};
+  if (!FirstMismatch(declared, executor).empty()) return "its proxy";
   if (type == api::operation::kPlan && resource.schema->spec().has_dev() &&
       !IsGiven(resource.schema->spec().dev().url_from(), executor)) {
     return "its scratch database";

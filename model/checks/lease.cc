@@ -345,8 +345,9 @@ void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
       const bool holds =
           request.body != nullptr &&
           !static_cast<const api::Lease&>(*request.body).spec().holder_identity().empty();
-      // A persistent rejection does not suggest another holder, and must not block an outcome.
-      unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone;
+      // A refusal does not suggest another holder, and must not block an outcome.
+      unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone &&
+                    write.fault != WriteFault::kRefused;
     } else if (unconfirmed && write.stored) {
       findings.At(write.position).Violate([&] {
         return absl::StrCat(api::ShortName(write.trace.resource), ": wrote ",

@@ -135,10 +135,9 @@ void RejectedOutcomeIsReported(const PassContext& context, Findings& findings) {
 void RefusalIsReported(const PassContext& context, Findings& findings) {
   const std::string& refusal = context.trace.forbidden;
   if (refusal.empty()) return;
-  const std::vector<std::string>& warnings = context.trace.warnings;
-  const bool reported =
-      std::any_of(warnings.begin(), warnings.end(),
-                  [&](const std::string& warning) { return absl::StrContains(warning, refusal); });
+  const auto has_it = [&](const std::string& text) { return absl::StrContains(text, refusal); };
+  const bool reported = std::ranges::any_of(context.trace.warnings, has_it) ||
+                        std::ranges::any_of(context.trace.retries, has_it);
   findings.Expect(reported, [&] {
     return absl::StrCat(context.Name(), ": no Warning Event reported the rejection: ", refusal);
   });
@@ -152,6 +151,17 @@ void RejectedJobIsShown(const PassContext& context, Findings& findings) {
   };
   if (context.now.claim == nullptr || std::ranges::any_of(context.record.writes, is_other_failure))
     return;
+  // Throttling, a conflict and an outage usually pass, so a new claim need not show them.
+  const auto may_pass = [](const SentWrite& write) {
+    const int code =
+        api::ApiErrorOf(write.response.status).value_or(api::ApiError{200, "", ""}).code;
+    return code == 0 || code == 409 || code == 429 || code >= 500;
+  };
+  const int64_t now_ms = context.record.end.now_ms + context.process().wall_offset_ms;
+  if (now_ms - context.now.claim->started_at_ms() < 10'000 &&
+      std::ranges::any_of(context.record.writes, may_pass)) {
+    return;
+  }
   findings.Expect(sim::StatusShowsError(*context.now.object, context.trace.forbidden), [&] {
     return absl::StrCat(context.Name(), ": its status does not show why its Job was rejected: ",
                         context.trace.forbidden);
@@ -242,10 +252,12 @@ std::vector<PropertyInfo> UnknownOutcomeInvariants() {
        .level = Level::kInvariant,
        .risk = Risk::kStuck,
        .definition = "A persistent rejection by the API server is reported to users.",
-       .check = "A pass whose request is forbidden emits a Warning Event with the server's "
+       .check = "A pass whose request is rejected, with any code, emits a Warning Event with the "
+                "server's "
                 "message. If the write held a migration's known outcome, an Event also names that "
                 "outcome and its Job. If it was the creation of a Job, and the status can be "
-                "written, the status has the message too.",
+                "written, the status has the message too; after a 409, 429, 5xx or no "
+                "connection, only once the claim is 10 seconds old.",
        .after_pass = {RefusalIsReported, RejectedOutcomeIsReported, RejectedJobIsShown}},
   };
 }

@@ -355,8 +355,6 @@ bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std
   if (job->metadata().generation() > 1 + own_changes) return false;
   return !pods.empty() && std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
     const auto& containers = pod->status().container_statuses();
-    // The simulated kubelet reports every container that it starts, so this Pod never had one.
-    if (containers.empty()) return pod->status().phase() == api::pod_phase::kFailed;
     return std::any_of(containers.begin(), containers.end(),
                        [](const auto& container) { return WasSeenToEnd(container); });
   });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "model/catalog/objects.h"
 #include "model/passes/check_context.h"
 #include "sim/actors.h"
+#include "sim/apiserver/refusals.h"
 #include "sim/state/actor.h"
 #include "sim/users/external_edits.h"
 #include "sim/users/rejections.h"
@@ -46,20 +48,6 @@ bool IsForMutatingOperation(const sim::World& world, const SentWrite& sent) {
   return operation == nullptr || operation->mutating;  // Only an Apply spends an approval.
 }
 
-absl::string_view VerbName(api::Verb verb) {
-  switch (verb) {
-    case api::Verb::kCreate:
-      return "create";
-    case api::Verb::kUpdate:
-      return "update";
-    case api::Verb::kPatch:
-      return "patch";
-    case api::Verb::kDelete:
-      return "delete";
-  }
-  return "";
-}
-
 api::Response ErrorResponse(int code, const char* reason, std::string message) {
   api::Response response;
   response.status = api::ToStatus(api::ApiError{code, reason, std::move(message)});
@@ -71,19 +59,23 @@ constexpr char kTimeoutMessage[] = "request did not complete within the allowed 
 
 // Rejects a Job create before storage: with an unreachable webhook for a schema, and with
 // throttling for a migration (docs/internals/decisions.md#retry-a-rejected-create).
-api::Response RefusalOf(const api::Request& request) {
+uint8_t RefusalOfJob(const api::Request& request) {
   const auto& owners = static_cast<const api::Job&>(*request.body).metadata().owner_references();
   const bool schema = !owners.empty() && owners[0].kind() == api::KindName(api::Kind::kPtahSchema);
-  return schema ? ErrorResponse(500, api::kInternalError,
-                                "Internal error occurred: failed calling webhook "
-                                "\"controller-writes.operator.ptah.run\": connection refused")
-                : ErrorResponse(429, api::kTooManyRequests,
-                                "too many requests, please try again later");
+  return sim::RefusalNamed(schema ? "webhook-down" : "throttled");
+}
+
+// Returns the answer for a fault that names none.
+uint8_t UsualRefusal(WriteFault fault, const api::Request& request) {
+  if (fault == WriteFault::kRefused) return RefusalOfJob(request);
+  if (fault == WriteFault::kForbidden) return sim::RefusalNamed("rbac");
+  return fault == WriteFault::kThrottled ? sim::RefusalNamed("throttled") : 0;
 }
 
 // Returns the response that replaces the server's.
-api::Response ResponseOf(WriteFault write_fault, const api::Request& request) {
-  switch (write_fault) {
+api::Response ResponseOf(const SentWrite& sent) {
+  const api::Request& request = sent.request;
+  switch (sent.fault) {
     case WriteFault::kNone:
     case WriteFault::kForbidden:
     case WriteFault::kThrottled:
@@ -96,8 +88,11 @@ api::Response ResponseOf(WriteFault write_fault, const api::Request& request) {
     case WriteFault::kLostStored:
     case WriteFault::kLate:
       return TimeoutResponse();
-    case WriteFault::kRefused:
-      return RefusalOf(request);
+    case WriteFault::kRefused: {
+      api::Response response;
+      response.status = sim::RefusalError(sent.refusal, request);
+      return response;
+    }
     case WriteFault::kErrorStored:
       return ErrorResponse(500, api::kInternalError, kTimeoutMessage);
   }
@@ -156,7 +151,7 @@ std::vector<WriteFault> WriteFaultsOf(const api::Request& request) {
 }
 
 std::string RequestText(const api::Request& request) {
-  return absl::StrCat(VerbName(request.verb), " ", api::ShortName(request.key),
+  return absl::StrCat(sim::VerbName(request.verb), " ", api::ShortName(request.key),
                       request.subresource == api::Subresource::kStatus ? " status" : "");
 }
 
@@ -187,8 +182,9 @@ bool FaultInjector::ChooseReadFailure(engine::TextFn label) {
   return picked != 0;
 }
 
-WriteFault FaultInjector::ChooseWriteFault(const sim::World& world, const api::Request& request) {
-  if (run_ == nullptr || sim::RejectionOf(world, request) != nullptr) return WriteFault::kNone;
+void FaultInjector::ChooseWriteFault(const sim::World& world, SentWrite& write) {
+  const api::Request& request = write.request;
+  if (run_ == nullptr || sim::RejectionOf(world, request) != nullptr) return;
   std::vector<WriteFault> faults = WriteFaultsOf(request);
   // Allowing only one request in flight keeps the state space finite.
   if (options_.late_creates && IsJobCreate(request) && world.in_flight.empty()) {
@@ -204,7 +200,29 @@ WriteFault FaultInjector::ChooseWriteFault(const sim::World& world, const api::R
                                   std::string(WriteFaultName(faults[option]))};
       });
   injected_transient_fault_ |= picked != 0 && picked < first_persistent;
-  return faults[picked];
+  write.fault = faults[picked];
+  write.refusal = UsualRefusal(write.fault, request);
+  if (picked == 0 && options_.recorded_refusals) ChooseRefusal(write);
+}
+
+void FaultInjector::ChooseRefusal(SentWrite& write) {
+  const std::vector<sim::RecordedRefusal>& rows = sim::RecordedRefusals();
+  std::vector<std::pair<WriteFault, uint8_t>> options = {{WriteFault::kNone, 0}};
+  for (size_t row = 0; row < rows.size(); ++row) {
+    if (rows[row].only_of_creates && write.request.verb != api::Verb::kCreate) continue;
+    for (const WriteFault fault : {WriteFault::kRefused, WriteFault::kForbidden})
+      options.emplace_back(fault, static_cast<uint8_t>(row));
+  }
+  const uint32_t picked =
+      run_->Choose(static_cast<uint32_t>(options.size()), 1, [&](uint32_t option) {
+        const auto [fault, row] = options[option];
+        const char* how_long = fault == WriteFault::kRefused ? "once" : "from now on";
+        return engine::ChoiceText{
+            RequestText(write.request),
+            option == 0 ? "admitted" : absl::StrCat("is refused ", how_long, ": ", rows[row].name)};
+      });
+  std::tie(write.fault, write.refusal) = options[picked];
+  injected_transient_fault_ |= write.fault == WriteFault::kRefused;
 }
 
 void FaultInjector::OfferCrashes(SentWrite& sent) {
@@ -293,7 +311,7 @@ void ExecuteWrite(const sim::ApiServer& server, sim::World& world, SentWrite& se
     sent.stored = !sent.refused && changed;
   }
   if (sent.fault == WriteFault::kLate) LeaveInFlight(server, world, request);
-  if (sent.fault != WriteFault::kNone) sent.response = ResponseOf(sent.fault, request);
+  if (sent.fault != WriteFault::kNone) sent.response = ResponseOf(sent);
 }
 
 }  // namespace model

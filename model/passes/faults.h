@@ -42,11 +42,12 @@ sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptio
 
 // Faults that a scenario can enable in addition to WriteFaultsOf().
 struct FaultOptions {
-  bool failing_reads = false;    // Direct reads may time out.
-  bool late_creates = false;     // WriteFault::kLate.
-  bool rejections = false;       // WriteFault::kForbidden and kThrottled.
-  bool pauses_anywhere = false;  // A pass may pause before any API call.
-  uint32_t pause_cost = 0;       // How much a pause counts against the fault bound.
+  bool failing_reads = false;      // Direct reads may time out.
+  bool late_creates = false;       // WriteFault::kLate.
+  bool rejections = false;         // WriteFault::kForbidden and kThrottled.
+  bool recorded_refusals = false;  // Each of sim::RecordedRefusals(), once and for good.
+  bool pauses_anywhere = false;    // A pass may pause before any API call.
+  uint32_t pause_cost = 0;         // How much a pause counts against the fault bound.
 };
 
 // Maps a crash point to the number under which the engine reports it.
@@ -63,8 +64,8 @@ class FaultInjector {
 
   // Returns whether a direct read times out. `label` describes the read.
   bool ChooseReadFailure(engine::TextFn label);
-  // Returns the fault for `request`; kNone if a persistent rejection already applies to it.
-  WriteFault ChooseWriteFault(const sim::World& world, const lifecycle::api::Request& request);
+  // Sets the fault and the refusal of `write`, unless a persistent rejection already applies to it.
+  void ChooseWriteFault(const sim::World& world, SentWrite& write);
   // Offers a crash before and after a stored write.
   // If a replay stops before the write, clears `sent.position.fresh`, so that it counts for
   // nothing.
@@ -79,6 +80,7 @@ class FaultInjector {
   bool injected_transient_fault() const { return injected_transient_fault_; }
 
  private:
+  void ChooseRefusal(SentWrite& write);
   bool PausesAt(const sim::World& world, const SentWrite& sent, absl::string_view side);
 
   engine::StepRun<sim::World>* run_;

@@ -180,9 +180,10 @@ class PassEnv final : public api::Env {
   api::Response Handle(const api::Request& request, api::Site site) {
     SentWrite write;
     write.request = request;
-    write.fault = faults_.ChooseWriteFault(world_, request);
+    faults_.ChooseWriteFault(world_, write);
     if (write.fault == WriteFault::kForbidden || write.fault == WriteFault::kThrottled) {
-      sim::BeginRejection(world_, request, /*everything=*/write.fault == WriteFault::kThrottled);
+      sim::BeginRejection(world_, request, /*everything=*/write.fault == WriteFault::kThrottled,
+                          write.refusal);
       snapshot_ = nullptr;
     }
     write.world_before =

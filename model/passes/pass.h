@@ -57,6 +57,8 @@ class PassRunner {
   void OfferLateCreates() { faults_.late_creates = true; }
   // Lets the API server reject writes persistently.
   void OfferRejections() { faults_.rejections = true; }
+  // Lets it give each recorded refusal to each write.
+  void OfferRecordedRefusals() { faults_.recorded_refusals = true; }
 
   // Runs or resumes a pass and returns its record, which points to `world`. `run` chooses the
   // faults; if it is null, none are injected. `run` may also pause the pass during a dispatch if

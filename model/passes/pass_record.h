@@ -33,7 +33,7 @@ enum class WriteFault : uint8_t {
   kConflict,       // 409; nothing is stored.
   kLostNotStored,  // 504; nothing is stored.
   kLostStored,     // The same 504, but the server handled the request.
-  kRefused,        // A Job create is rejected before storage: 429, or 500 from a webhook call.
+  kRefused,        // The request is refused before storage (sim/apiserver/refusals.h).
   kErrorStored,    // 500, but the server handled the request.
   kLate,           // 504; the request stays in flight and is stored later or never.
   kForbidden,      // This and later requests of its kind are rejected (sim/users/rejections.h).
@@ -64,7 +64,7 @@ struct PassTrace {
   bool create_stored = false;     // The Job was stored.
   bool create_refused = false;    // The create was rejected before storage.
   bool create_ambiguous = false;  // The response did not show whether the Job was stored.
-  std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
+  std::string forbidden;          // The server's message for the last persistent rejection, if any.
 
   bool read_job = false;                 // A direct get of a Job returned, possibly with NotFound.
   bool found_job = false;                // A direct get returned a Job.
@@ -82,6 +82,8 @@ struct PassTrace {
 
   std::vector<std::string> decisions;  // UIDs of approvals and acknowledgments read directly.
   std::vector<std::string> warnings;   // Messages of the Warning Events emitted.
+  // The same for RequestFailed, which promises a retry and so announces no loss.
+  std::vector<std::string> retries;
 };
 
 // One write request and its effect.
@@ -89,6 +91,8 @@ struct SentWrite {
   lifecycle::api::Request request;
   lifecycle::api::Response response;  // As seen by the controller.
   WriteFault fault = WriteFault::kNone;
+  uint8_t refusal =
+      0;  // For kRefused, kForbidden and kThrottled: an index into RecordedRefusals().
   bool stored = false;
   bool refused = false;  // The API server rejected it: admission, validation or a precondition.
   // The persistent rejection that refused it: kForbidden, kThrottled or kNone.

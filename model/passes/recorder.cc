@@ -113,7 +113,10 @@ void PassRecorder::AddCount(const api::CountCall& call) {
 }
 
 void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
-  if (call.warning) trace_.warnings.push_back(call.message);
+  if (call.warning) {
+    (call.reason == api::event::kRequestFailed ? trace_.retries : trace_.warnings)
+        .push_back(call.message);
+  }
   Note([&] {
     engine::Event event;
     if (call.warning) event.set_kind(engine::Event::WARNING);
@@ -166,7 +169,7 @@ SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
   sent.site = site;
   const bool rejected = sent.rejection != WriteFault::kNone;
   trace_.faulted |= rejected || sent.fault != WriteFault::kNone;
-  if (sent.rejection == WriteFault::kForbidden) {
+  if (rejected) {
     trace_.forbidden = api::ApiErrorOf(sent.response.status)->message;
   }
   if (IsJobCreate(sent.request)) {
@@ -204,6 +207,7 @@ void PassRecorder::Resume(const PassTrace& paused) {
   trace_.resumed = true;
   trace_.writes = fresh.writes;
   trace_.warnings.clear();  // The controller emits them again while it is rerun.
+  trace_.retries.clear();
   // The timeline events before the pause belong to another step.
   trace_.read_failed_at = 0;
   if (trace_.cached_wrongly_at) trace_.cached_wrongly_at = 0;

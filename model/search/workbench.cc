@@ -186,6 +186,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().pauses_anywhere()) parts->runner.OfferPausesAnywhere();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
+  if (parts->scenario->world().recorded_refusals()) parts->runner.OfferRecordedRefusals();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   if (!options.search_only) {
     parts->sampler.emplace(sampled::Sampler::Options{

@@ -1,11 +1,13 @@
 #include "operator/kube/api_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/frame.h"
+#include "lifecycle/api/names.h"
 #include "lifecycle/api/rfc3339.h"
 #include "operator/kube/codec.h"
 
@@ -41,7 +43,7 @@ absl::Status DeliverEvent(const Collection& collection, const Json& event, std::
     handler(DecodeKey(collection.kind, object), api::AnyStored{});
   } else if (type != "BOOKMARK") {
     const Json& code = Member(object, "code");
-    return DecodeError({code.is_number_integer() ? code.get<int>() : 500, Dump(object)});
+    return api::DecodeError(code.is_number_integer() ? code.get<int>() : 500, Dump(object));
   }
   version = TextMember(Member(object, "metadata"), "resourceVersion");
   return absl::OkStatus();
@@ -52,9 +54,12 @@ absl::Status DeliverEvent(const Collection& collection, const Json& event, std::
 absl::StatusOr<std::string> ApiClient::Fetch(HttpRequest request) {
   if (!request.on_line) request.timeout_ms = timeout_ms_;
   ASSIGN_OR_RETURN(HttpResponse response, http_.Send(request));
-  if (response.code / 100 != 2) return DecodeError(response);
-  return std::move(response.body);
+  if (response.code / 100 == 2) return std::move(response.body);
+  retry_after_ms_ = std::max(retry_after_ms_, response.retry_after_ms);
+  return api::DecodeError(response.code, response.body);
 }
+
+int64_t ApiClient::TakeRetryAfterMs() { return std::exchange(retry_after_ms_, 0); }
 
 absl::StatusOr<api::AnyStored> ApiClient::Get(const api::Key& key) {
   // Without a name, the path would be that of the collection.
@@ -130,6 +135,15 @@ absl::StatusOr<std::set<std::string>> ApiClient::VersionsOf(const std::string& g
       versions.insert(TextMember(version, "groupVersion"));
   }
   return versions;
+}
+
+absl::StatusOr<Json> ApiClient::ReadDefinition(api::Kind kind) {
+  const std::string path = absl::StrCat("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/",
+                                        PluralOf(kind), ".", api::kGroup);
+  ASSIGN_OR_RETURN(const std::string body, Fetch({.path = path}));
+  Json definition = ParseJson(body);
+  if (TextMember(definition, "kind") == "CustomResourceDefinition") return definition;
+  return absl::UnavailableError(path + " did not return a CRD");
 }
 
 absl::StatusOr<Listing> ApiClient::ReadCollection(const Collection& collection) {

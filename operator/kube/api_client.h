@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "lifecycle/api/env.h"
+#include "operator/kube/codec.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/paths.h"
 
@@ -48,6 +49,9 @@ class ApiClient {
   // Limits each later request, except watches.
   void set_timeout_ms(int64_t timeout_ms) { timeout_ms_ = timeout_ms; }
 
+  // Returns the longest Retry-After of the errors since the last call, or 0.
+  int64_t TakeRetryAfterMs();
+
   absl::StatusOr<api::AnyStored> Get(const api::Key& key);
   // Returns the objects sorted by namespace and name. Fails if any cannot be decoded.
   absl::StatusOr<std::vector<api::AnyStored>> List(api::Kind kind, const std::string& namespace_);
@@ -61,11 +65,14 @@ class ApiClient {
   absl::StatusOr<std::set<std::string>> Discover(const std::string& group_version);
   // Returns the versions in which an API group is served, such as "batch/v1" for "batch".
   absl::StatusOr<std::set<std::string>> VersionsOf(const std::string& group);
+  // Returns the installed CustomResourceDefinition of a custom kind.
+  absl::StatusOr<Json> ReadDefinition(api::Kind kind);
 
   // Reads all pages of a collection.
   absl::StatusOr<Listing> ReadCollection(const Collection& collection);
   // Delivers the changes after `version`, and advances it, until the server ends the watch. After
-  // an error with a code other than 0, such as 410 Gone, the caller must read the collection again.
+  // an error that says more than that the server is busy or away, such as 410 Gone, the caller must
+  // read the collection again.
   absl::Status Watch(const Collection& collection, std::string& version,
                      const WatchHandler& handler);
 
@@ -75,6 +82,7 @@ class ApiClient {
 
   HttpClient http_;
   int64_t timeout_ms_ = 60'000;
+  int64_t retry_after_ms_ = 0;
 };
 
 }  // namespace ptah::kube

@@ -5,11 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "lifecycle/api/errors.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/json.h"
 
@@ -84,18 +82,6 @@ absl::StatusOr<api::AnyStored> DecodeObject(api::Kind kind, Json object) {
   const absl::Status parsed = api::FromObjectJson(Dump(object), message.get());
   if (!parsed.ok()) return invalid(parsed.message());
   return api::AnyStored{std::move(message), version};
-}
-
-absl::Status DecodeError(const HttpResponse& response) {
-  const Json status = ParseJson(response.body);
-  if (TextMember(status, "kind") != "Status") {
-    const absl::string_view start = absl::StripAsciiWhitespace(response.body).substr(0, 200);
-    return api::ToStatus({response.code, "", absl::StrCat("HTTP ", response.code, ": ", start)});
-  }
-  std::string reason = TextMember(status, "reason");
-  if (reason == api::kNotFound && TextMember(Member(status, "details"), "name").empty())
-    reason.clear();
-  return api::ToStatus({response.code, reason, TextMember(status, "message")});
 }
 
 Json MergePatch(const std::vector<api::FieldPath>& paths, const google::protobuf::Message& values) {

@@ -32,10 +32,6 @@ api::Key DecodeKey(api::Kind kind, const Json& object);
 // fields are preserved. Errors: InvalidArgument, naming the object.
 absl::StatusOr<api::AnyStored> DecodeObject(api::Kind kind, Json object);
 
-// Returns the ApiError of a failed response. Its reason is NotFound only if the server names the
-// missing object, so that a 404 from a proxy or for an unserved path never proves absence.
-absl::Status DecodeError(const HttpResponse& response);
-
 // Returns the merge patch that has the effect of api::ApplyPatch.
 Json MergePatch(const std::vector<api::FieldPath>& paths, const google::protobuf::Message& values);
 

@@ -47,7 +47,9 @@ TEST(CodecTest, WritesCarryPreconditionsAndValidUtf8) {
 }
 
 TEST(CodecTest, OnlyAStatusThatNamesTheObjectProvesAbsence) {
-  const auto is_absent = [](const char* body) { return api::IsNotFound(DecodeError({404, body})); };
+  const auto is_absent = [](const char* body) {
+    return api::IsNotFound(api::DecodeError(404, body));
+  };
   EXPECT_TRUE(is_absent(R"({"kind":"Status","reason":"NotFound","details":{"name":"a"}})"));
   EXPECT_FALSE(is_absent(R"({"kind":"Status","reason":"NotFound","details":{}})"));
   EXPECT_FALSE(is_absent("404 page not found"));

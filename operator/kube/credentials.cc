@@ -35,13 +35,13 @@ std::string PathSetting(const YAML::Node& section, const std::string& name,
 }
 
 absl::StatusOr<std::string> PemSetting(const YAML::Node& section, const std::string& name,
-                                       const std::string& kubeconfig) {
+                                       const std::string& kubeconfig, std::string& file) {
   std::string pem;
   if (!absl::Base64Unescape(Setting(section, name + "-data"), &pem)) {
     return absl::InvalidArgumentError(name + "-data is not base64");
   }
-  const std::string file = PathSetting(section, name, kubeconfig);
-  if (!pem.empty() || file.empty()) return pem;
+  if (pem.empty()) file = PathSetting(section, name, kubeconfig);
+  if (file.empty()) return pem;
   return base::ReadFile(file);
 }
 
@@ -70,19 +70,33 @@ absl::StatusOr<Credentials> CurrentCredentials(const YAML::Node& root, const std
     return absl::InvalidArgumentError("the cluster's server must be an https:// or http:// URL");
   }
   result.proxy_url = Setting(cluster, "proxy-url");
-  ASSIGN_OR_RETURN(result.authority_pem, PemSetting(cluster, "certificate-authority", path));
+  ASSIGN_OR_RETURN(result.authority_pem,
+                   PemSetting(cluster, "certificate-authority", path, result.authority_file));
   if (Setting(context, "user").empty()) return result;
 
   ASSIGN_OR_RETURN(const YAML::Node user, Section(root, "user", Setting(context, "user")));
   RETURN_IF_ERROR(RejectUnsupported(user));
-  ASSIGN_OR_RETURN(result.certificate_pem, PemSetting(user, "client-certificate", path));
-  ASSIGN_OR_RETURN(result.key_pem, PemSetting(user, "client-key", path));
+  ASSIGN_OR_RETURN(result.certificate_pem,
+                   PemSetting(user, "client-certificate", path, result.certificate_file));
+  ASSIGN_OR_RETURN(result.key_pem, PemSetting(user, "client-key", path, result.key_file));
   result.token = Setting(user, "token");
   result.token_file = PathSetting(user, "tokenFile", path);
   return result;
 }
 
 }  // namespace
+
+absl::StatusOr<Credentials> Reread(Credentials credentials) {
+  for (const auto& [file, value] :
+       {std::pair(&credentials.authority_file, &credentials.authority_pem),
+        std::pair(&credentials.certificate_file, &credentials.certificate_pem),
+        std::pair(&credentials.key_file, &credentials.key_pem),
+        std::pair(&credentials.token_file, &credentials.token)}) {
+    if (file->empty()) continue;
+    ASSIGN_OR_RETURN(*value, base::ReadFile(*file));
+  }
+  return credentials;
+}
 
 absl::StatusOr<Credentials> LoadKubeconfig(const std::string& path) {
   const absl::StatusOr<std::string> text = base::ReadFile(path);
@@ -105,7 +119,8 @@ absl::StatusOr<Credentials> LoadInCluster(const InCluster& pod) {
   result.server =
       absl::StrCat("https://", is_ipv6 ? "[" + pod.host + "]" : pod.host, ":", pod.port);
   result.token_file = pod.directory + "/token";
-  ASSIGN_OR_RETURN(result.authority_pem, base::ReadFile(pod.directory + "/ca.crt"));
+  result.authority_file = pod.directory + "/ca.crt";
+  ASSIGN_OR_RETURN(result.authority_pem, base::ReadFile(result.authority_file));
   return result;
 }
 

@@ -19,8 +19,15 @@ struct Credentials {
   std::string certificate_pem;
   std::string key_pem;
   std::string token;
-  std::string token_file;  // Overrides `token`. Read for each request, because tokens rotate.
+  // The files of the values above, if they have any.
+  std::string authority_file;
+  std::string certificate_file;
+  std::string key_file;
+  std::string token_file;
 };
+
+// Returns `credentials` with the current contents of their files, which rotate. Errors: NotFound.
+absl::StatusOr<Credentials> Reread(Credentials credentials);
 
 // Reads the current context of a kubeconfig file. Errors: InvalidArgument, naming the file, if it
 // is unreadable or incomplete or uses an unsupported setting, such as an exec plugin.

@@ -11,7 +11,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/files.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "lifecycle/api/errors.h"
@@ -22,10 +21,10 @@ namespace {
 // One request and its response.
 class Transfer {
  public:
-  Transfer(const HttpRequest& request, const Credentials& credentials, absl::string_view token)
+  Transfer(const HttpRequest& request, const Credentials& credentials)
       : request_(request), url_(credentials.server + request.path) {
     SetConnection(credentials);
-    SetMessage(token);
+    SetMessage(absl::StripAsciiWhitespace(credentials.token));
     Set(CURLOPT_ERRORBUFFER, error_);
     Set(CURLOPT_WRITEFUNCTION, &Transfer::OnData);
     Set(CURLOPT_WRITEDATA, this);
@@ -50,7 +49,7 @@ class Transfer {
     const CURLcode result = done != nullptr ? done->data.result : CURLE_ABORTED_BY_CALLBACK;
     curl_multi_remove_handle(multi, easy_);
     RETURN_IF_ERROR(aborted_);
-    if (result == CURLE_OK) return HttpResponse{Code(), std::move(received_)};
+    if (result == CURLE_OK) return HttpResponse{Code(), std::move(received_), RetryAfterMs()};
     if (cancel.IsSet()) return NoResponse("cancelled");
     return NoResponse(error_[0] != '\0' ? error_ : curl_easy_strerror(result));
   }
@@ -112,8 +111,16 @@ class Transfer {
     return static_cast<int>(code);
   }
 
+  int64_t RetryAfterMs() const {
+    curl_off_t seconds = 0;
+    curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &seconds);
+    return std::clamp<int64_t>(seconds, 0, INT_MAX) * 1000;
+  }
+
+  // An attempt begins once the connection is established, before the first byte of the request.
   absl::Status NoResponse(absl::string_view cause) const {
-    return lifecycle::api::ToStatus({0, "", absl::StrCat(request_.method, " ", url_, ": ", cause)});
+    return lifecycle::api::ToStatus({0, attempts_ == 0 ? lifecycle::api::kNotSent : "",
+                                     absl::StrCat(request_.method, " ", url_, ": ", cause)});
   }
 
   // libcurl resends any request if a reused connection closes before the first byte of a response.
@@ -162,11 +169,12 @@ HttpClient::HttpClient(const Credentials& credentials, const Latch& cancel)
 HttpClient::~HttpClient() { curl_multi_cleanup(multi_); }
 
 absl::StatusOr<HttpResponse> HttpClient::Send(const HttpRequest& request) {
-  std::string token = credentials_.token;
-  if (!credentials_.token_file.empty()) {
-    ASSIGN_OR_RETURN(token, base::ReadFile(credentials_.token_file));
+  const absl::StatusOr<Credentials> current = Reread(credentials_);
+  if (!current.ok()) {
+    return lifecycle::api::ToStatus(
+        {0, lifecycle::api::kNotSent, std::string(current.status().message())});
   }
-  return Transfer(request, credentials_, absl::StripAsciiWhitespace(token)).Run(multi_, cancel_);
+  return Transfer(request, *current).Run(multi_, cancel_);
 }
 
 std::string UrlEscape(absl::string_view text) {

@@ -33,6 +33,7 @@ struct HttpRequest {
 struct HttpResponse {
   int code = 0;
   std::string body;
+  int64_t retry_after_ms = 0;  // From the header Retry-After.
 };
 
 // Keeps one connection open. Each thread needs its own client.
@@ -45,8 +46,8 @@ class HttpClient {
   HttpClient& operator=(const HttpClient&) = delete;
 
   // Returns the response, whatever its code. Redirects are not followed. Errors: an ApiError with
-  // code 0 if no complete response arrived, so a write may have been stored; the error of
-  // `on_line`; NotFound if the token file is unreadable.
+  // code 0 if no complete response arrived, so a write may have been stored, unless its
+  // reason is NotSent; the error of `on_line`.
   absl::StatusOr<HttpResponse> Send(const HttpRequest& request);
 
  private:

@@ -38,7 +38,7 @@ api::Response ClusterEnv::Execute(const api::Call& call) {
 
 absl::Status ClusterEnv::ConfirmLeadership() {
   if (!process_.election || process_.election->Confirm()) return absl::OkStatus();
-  return api::ToStatus({0, "", "this process is no longer the leader"});
+  return api::ToStatus({0, api::kNotSent, "this process is no longer the leader"});
 }
 
 absl::Status ClusterEnv::Handle(const api::ReadCall& call, api::Response& response) {

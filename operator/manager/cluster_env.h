@@ -24,6 +24,8 @@ class ClusterEnv final : public api::Env {
   // Names the resource of the following calls, for logs and Events.
   void BeginPass(const api::Key& resource);
   api::Response Execute(const api::Call& call) override;
+  // Returns the longest Retry-After since the last call, or 0.
+  int64_t TakeRetryAfterMs() { return client_.TakeRetryAfterMs(); }
 
  private:
   absl::Status Handle(const api::ReadCall& call, api::Response& response);

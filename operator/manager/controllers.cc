@@ -37,7 +37,7 @@ void RunWorker(Process& process, runtime::WorkQueue& queue) noexcept {
       const auto log = api::IsConflict(result.status) ? runtime::LogInfo : runtime::LogError;
       log(absl::StrCat(kube::Describe(*key), ": ", result.status.message()));
     }
-    queue.Finish(*key, result);
+    queue.Finish(*key, result, env.TakeRetryAfterMs());
   }
 }
 

@@ -16,6 +16,7 @@
 #include "lifecycle/dispatch/fence.h"
 #include "operator/manager/cluster_env.h"
 #include "operator/manager/controllers.h"
+#include "operator/manager/definitions.h"
 #include "operator/manager/endpoints.h"
 #include "operator/runtime/system.h"
 
@@ -78,10 +79,32 @@ absl::Status CheckDefinitions(const std::set<std::string>& served) {
                    "; run `kubectl apply -k operator/config/crd`"));
 }
 
+absl::Status CheckFields(const Process& process) {
+  kube::ApiClient client(process.credentials, process.stop);
+  for (const api::Kind kind : api::kAllKinds) {
+    if (!api::IsCustom(kind)) continue;
+    const absl::StatusOr<kube::Json> definition = client.ReadDefinition(kind);
+    if (!definition.ok()) {
+      return absl::UnavailableError(
+          absl::StrCat("cannot read the CRD of ", api::KindName(kind),
+                       ", which operator/config/rbac allows: ", definition.status().message()));
+    }
+    const std::vector<std::string> dropped = DroppedFields(kind, *definition);
+    if (dropped.empty()) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the CRD of ", api::KindName(kind), " would drop ",
+                     absl::StrJoin(dropped, ", "), "; run `kubectl apply -k operator/config/crd`"));
+  }
+  return absl::OkStatus();
+}
+
 // The check alone runs before this release's CRDs are installed, so it accepts missing ones.
 absl::Status CheckCluster(Process& process) {
   ASSIGN_OR_RETURN(const std::set<std::string> served, ServedResources(process));
-  if (!process.options.check_only) RETURN_IF_ERROR(CheckDefinitions(served));
+  if (!process.options.check_only) {
+    RETURN_IF_ERROR(CheckDefinitions(served));
+    RETURN_IF_ERROR(CheckFields(process));
+  }
   std::set<api::Kind> undefined;
   for (const api::Kind kind : api::kAllKinds) {
     if (api::IsCustom(kind) && !served.contains(kube::PluralOf(kind))) undefined.insert(kind);

@@ -34,7 +34,11 @@ void Informer::Run() {
     delay_ms = was_stable ? 0 : std::clamp(2 * delay_ms, kReconnectMinMs, kReconnectMaxMs);
     if (ended.ok() || stop_.IsSet()) continue;
     const auto error = api::ApiErrorOf(ended);
-    if (!error || error->code != 0) version_.clear();
+    // A list is far more work for a busy server than a watch. 504 means that the version is too
+    // new.
+    const bool may_resume = error && (error->code == 0 || error->code == 429 || error->code == 503);
+    if (!may_resume) version_.clear();
+    delay_ms = std::max(delay_ms, std::min(client_.TakeRetryAfterMs(), kReconnectMaxMs));
     LogWarning(absl::StrCat("watching ", kube::PluralOf(collection_.kind), ": ", ended.message()));
   }
   synced_.Set();

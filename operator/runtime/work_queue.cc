@@ -7,7 +7,15 @@
 
 namespace ptah::runtime {
 
-int64_t BackoffMs(int failures) { return std::min(5 << std::clamp(failures - 1, 0, 20), 30'000); }
+namespace {
+
+constexpr int kBackoffMsMax = 30'000;
+
+}  // namespace
+
+int64_t BackoffMs(int failures) {
+  return std::min(5 << std::clamp(failures - 1, 0, 20), kBackoffMsMax);
+}
 
 void WorkQueue::Add(const api::Key& key, int64_t delay_ms) {
   const std::lock_guard lock(mutex_);
@@ -31,13 +39,18 @@ std::optional<api::Key> WorkQueue::Take() {
     } else {
       const api::Key key = timeline_.extract(timeline_.begin()).mapped();
       queued_.erase(key);
-      return key;
+      const auto held = not_before_ms_.extract(key);
+      if (!held || held.mapped() <= MonotonicMs()) return key;
+      queued_[key] = timeline_.emplace(held.mapped(), key);
+      not_before_ms_[key] = held.mapped();
     }
   }
   return std::nullopt;
 }
 
-void WorkQueue::Finish(const api::Key& key, const api::PassResult& result) {
+void WorkQueue::Finish(const api::Key& key, const api::PassResult& result, int64_t retry_after_ms) {
+  if (retry_after_ms > 0)
+    not_before_ms_[key] = MonotonicMs() + std::min<int64_t>(retry_after_ms, kBackoffMsMax);
   if (!result.status.ok()) return Add(key, BackoffMs(++failures_[key]));
   failures_.erase(key);
   if (result.requeue_after_ms) Add(key, std::max<int64_t>(*result.requeue_after_ms, 1));

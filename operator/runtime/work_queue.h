@@ -30,8 +30,9 @@ class WorkQueue {
   // Blocks until a key is due and removes it. Keys due together leave in the order of their
   // addition. Returns nullopt after Close.
   std::optional<api::Key> Take();
-  // Requeues a taken key as its pass requested, or with back-off if the pass failed.
-  void Finish(const api::Key& key, const api::PassResult& result);
+  // Requeues a taken key as its pass requested, or with back-off if the pass failed. Nothing makes
+  // the key due within `retry_after_ms`, which has the same limit as the back-off.
+  void Finish(const api::Key& key, const api::PassResult& result, int64_t retry_after_ms = 0);
   void Close();
 
  private:
@@ -42,7 +43,9 @@ class WorkQueue {
   Timeline timeline_;
   std::map<api::Key, Timeline::iterator> queued_;
   bool is_closed_ = false;
-  std::map<api::Key, int> failures_;  // Used only by the taking thread.
+  // Used only by the taking thread.
+  std::map<api::Key, int> failures_;
+  std::map<api::Key, int64_t> not_before_ms_;
 };
 
 }  // namespace ptah::runtime

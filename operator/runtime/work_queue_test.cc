@@ -28,6 +28,15 @@ TEST(WorkQueueTest, EventDuringAPassPrecedesItsRequeue) {
   EXPECT_FALSE(queue.Take().has_value());
 }
 
+TEST(WorkQueueTest, NoEventShortensRetryAfter) {
+  WorkQueue queue;
+  const int64_t started_ms = MonotonicMs();
+  queue.Finish(Named("a"), absl::UnavailableError(""), /*retry_after_ms=*/100);
+  queue.Add(Named("a"));
+  EXPECT_EQ(queue.Take()->name, "a");
+  EXPECT_GE(MonotonicMs() - started_ms, 100);
+}
+
 TEST(WorkQueueTest, BacksOffUntilAPassSucceeds) {
   const api::PassResult failed = absl::UnavailableError("");
   WorkQueue queue;

@@ -101,7 +101,7 @@ TEST(JobControllerTest, AFailedPodFailsTheJobAndHasNoSuccessor) {
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
 }
 
-TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodStopped) {
+TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodDeleted) {
   ActorWorld at;
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
@@ -112,10 +112,10 @@ TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodStopped) {
   ASSERT_EQ(at.world.now_ms, kTestStartMs + 60'000);
   at.Take(FinishJobStep::kDeadline);
 
-  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
-  EXPECT_EQ(at.ThePod()->status().reason(), api::reason::kDeadlineExceeded);
+  EXPECT_TRUE(PodsOf(at.world, *at.TheJob()).empty());
+  EXPECT_TRUE(at.world.runs.empty());
+  EXPECT_EQ(at.TheJob()->status().failed(), 1);
   EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kDeadlineExceeded);
-  EXPECT_EQ(at.Frame()->migration_run().outcome(), api::report_outcome::kPartial);
 }
 
 TEST(JobControllerTest, APodWaitsForTheVolumeItMounts) {
@@ -133,14 +133,14 @@ TEST(JobControllerTest, APodWaitsForTheVolumeItMounts) {
   EXPECT_EQ(at.world.runs.size(), 1u);
 }
 
-TEST(JobControllerTest, APodThatNeverStartedFailsAtTheDeadline) {
+TEST(JobControllerTest, APodThatNeverStartedIsDeletedAtTheDeadline) {
   ActorWorld at;
   at.AddJob({.mounts = "chunk", .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
   at.world.now_ms += 60'000;
   at.Take(FinishJobStep::kDeadline);
 
-  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
+  EXPECT_TRUE(PodsOf(at.world, *at.TheJob()).empty());
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
 }
 

@@ -16,6 +16,7 @@ enum class Refusal {
   kIncomplete,      // A required setting is missing (configure-executor-limits).
   kTooLate,         // dispatchNotAfter has passed (start-nothing-late).
   kNoDatabase,      // The Pod's settings match no database.
+  kWrongDatabase,   // The database is not the plan's (name-the-opened-database).
   kNoArtifact,      // Migration: the artifact is no longer in the registry.
   kUnparsable,      // Migration: the artifact cannot be parsed.
   kWrongPlan,       // The mounted plan does not have the expected digest.

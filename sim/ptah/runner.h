@@ -39,6 +39,7 @@ struct Instructions {
   absl::string_view artifact_digest;
   absl::string_view policy_digest;
   absl::string_view expect_sequence;
+  absl::string_view expect_target;
   absl::string_view plan_content_digest;
   int64_t dispatch_not_after_ms = 0;
   int64_t execution_not_after_ms = 0;

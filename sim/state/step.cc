@@ -37,6 +37,7 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<KillPodStep::kEvict>, "evict"},
     {&HasMode<KillPodStep::kRestart>, "restart"},
     {&HasMode<KillPodStep::kLoseTrack>, "mislay"},
+    {&HasMode<KillPodStep::kRefuse>, "refuse-running-pod"},
     {&HasMode<KillPodStep::kOrphan>, "orphan-statement"},
     {&HasMode<FinishJobStep::kDeadline>, "deadline"},
     {&HasMode<FinishJobStep::kLinger>, "linger"},

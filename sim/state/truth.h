@@ -136,7 +136,7 @@ struct OperationTruth {
   bool lease_removed = false;
   // Another operation wrote while it ran, and one of the two has `lease_removed`.
   bool interleaved_without_lease = false;
-  // When its executor started, `planned_secret` led to another database.
+  // Its executor did not compare the databases, and `planned_secret` led to another one.
   bool secret_repointed = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
@@ -177,7 +177,6 @@ struct Database {
   std::string identity_digest;  // The identity that a connected runner reports.
   // The Secret that holds its URL. If empty, Pods find the database by coordination digest.
   std::string secret;
-  std::string former_secret;  // The Secret that held its URL until a user repointed that.
   // Schema: the number of statements in the declared schema, and how many of them are applied.
   int32_t statements = 0;
   int32_t in_force = 0;
@@ -284,6 +283,7 @@ struct PersistentRejection {
   lifecycle::api::Verb verb = lifecycle::api::Verb::kCreate;
   lifecycle::api::Kind kind = lifecycle::api::Kind::kJob;
   lifecycle::api::Subresource subresource = lifecycle::api::Subresource::kMain;
+  uint8_t refusal = 0;  // The answer: an index into RecordedRefusals().
   friend bool operator==(const PersistentRejection&, const PersistentRejection&) = default;
 };
 

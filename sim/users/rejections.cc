@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/errors.h"
+#include "sim/apiserver/refusals.h"
 #include "sim/state/actor.h"
 
 namespace sim {
@@ -12,20 +12,6 @@ namespace api = lifecycle::api;
 
 namespace {
 
-const char* NameOf(api::Verb verb) {
-  switch (verb) {
-    case api::Verb::kCreate:
-      return "create";
-    case api::Verb::kUpdate:
-      return "update";
-    case api::Verb::kPatch:
-      return "patch";
-    case api::Verb::kDelete:
-      return "delete";
-  }
-  return "";
-}
-
 PersistentRejection RejectionLike(const api::Request& request, bool everything) {
   if (everything) return {.everything = true};
   return {.verb = request.verb, .kind = request.key.kind, .subresource = request.subresource};
@@ -33,33 +19,31 @@ PersistentRejection RejectionLike(const api::Request& request, bool everything) 
 
 }  // namespace
 
-void BeginRejection(World& world, const api::Request& request, bool everything) {
+void BeginRejection(World& world, const api::Request& request, bool everything, uint8_t refusal) {
   world.truth.rejections.push_back(RejectionLike(request, everything));
+  world.truth.rejections.back().refusal = refusal;
 }
 
 const PersistentRejection* RejectionOf(const World& world, const api::Request& request) {
   const std::vector<PersistentRejection>& rejections = world.truth.rejections;
   const auto found =
       std::find_if(rejections.begin(), rejections.end(), [&](const PersistentRejection& rejection) {
-        return rejection.everything || rejection == RejectionLike(request, false);
+        return rejection.everything ||
+               (rejection.verb == request.verb && rejection.kind == request.key.kind &&
+                rejection.subresource == request.subresource);
       });
   return found == rejections.end() ? nullptr : &*found;
 }
 
 std::string DescribeRejection(const PersistentRejection& rejection) {
   if (rejection.everything) return "every write";
-  return absl::StrCat(NameOf(rejection.verb), " ", api::KindName(rejection.kind),
+  return absl::StrCat(VerbName(rejection.verb), " ", api::KindName(rejection.kind),
                       rejection.subresource == api::Subresource::kStatus ? "/status" : "");
 }
 
 api::Response ResponseOf(const PersistentRejection& rejection, const api::Request& request) {
   api::Response response;
-  response.status = api::ToStatus(
-      rejection.everything
-          ? api::ApiError{429, api::kTooManyRequests, "too many requests, please try again later"}
-          : api::ApiError{403, api::kForbidden,
-                          absl::StrCat("\"", request.key.name, "\" is forbidden: no manager may ",
-                                       DescribeRejection(rejection))});
+  response.status = RefusalError(rejection.refusal, request);
   return response;
 }
 

@@ -10,6 +10,7 @@
 #ifndef SIM_USERS_REJECTIONS_H_
 #define SIM_USERS_REJECTIONS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -20,14 +21,14 @@
 namespace sim {
 
 // Starts rejecting writes with the verb, kind and subresource of `request`, or all writes if
-// `everything`.
-void BeginRejection(World& world, const lifecycle::api::Request& request, bool everything);
+// `everything`. `refusal` is an index into RecordedRefusals().
+void BeginRejection(World& world, const lifecycle::api::Request& request, bool everything,
+                    uint8_t refusal);
 
 // Returns the rejection that matches `request`, or nullptr.
 const PersistentRejection* RejectionOf(const World& world, const lifecycle::api::Request& request);
 
-// Returns the error response: 429 if all writes are rejected, otherwise 403. Both guarantee that
-// nothing was stored.
+// Returns the error response, which guarantees that nothing was stored.
 lifecycle::api::Response ResponseOf(const PersistentRejection& rejection,
                                     const lifecycle::api::Request& request);
 

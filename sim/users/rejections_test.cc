@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lifecycle/api/errors.h"
+#include "sim/apiserver/refusals.h"
 
 namespace sim {
 namespace {
@@ -23,7 +24,7 @@ TEST(RejectionTest, MatchesLaterRequestsOfTheSameType) {
   World world;
   const api::Request first = PatchOf(api::Kind::kJob, "a", api::Subresource::kMain);
   EXPECT_EQ(RejectionOf(world, first), nullptr);
-  BeginRejection(world, first, /*everything=*/false);
+  BeginRejection(world, first, /*everything=*/false, RefusalNamed("rbac"));
   const api::Request another = PatchOf(api::Kind::kJob, "b", api::Subresource::kMain);
   ASSERT_NE(RejectionOf(world, another), nullptr);
   EXPECT_EQ(api::ApiErrorOf(ResponseOf(*RejectionOf(world, another), another).status)->code, 403);
@@ -34,7 +35,7 @@ TEST(RejectionTest, MatchesLaterRequestsOfTheSameType) {
 TEST(RejectionTest, OverloadRejectsEveryWrite) {
   World world;
   BeginRejection(world, PatchOf(api::Kind::kJob, "a", api::Subresource::kMain),
-                 /*everything=*/true);
+                 /*everything=*/true, RefusalNamed("throttled"));
   const api::Request other = PatchOf(api::Kind::kLease, "b", api::Subresource::kMain);
   ASSERT_NE(RejectionOf(world, other), nullptr);
   EXPECT_EQ(api::ApiErrorOf(ResponseOf(*RejectionOf(world, other), other).status)->code, 429);
@@ -46,7 +47,7 @@ TEST(RejectionTest, LiftingWakesWaitingPasses) {
   OfferLift(world, steps);
   EXPECT_TRUE(steps.empty());
   BeginRejection(world, PatchOf(api::Kind::kJob, "a", api::Subresource::kMain),
-                 /*everything=*/false);
+                 /*everything=*/false, RefusalNamed("rbac"));
   OfferLift(world, steps);
   ASSERT_EQ(steps.size(), 1);
   EXPECT_EQ(steps[0].cost, 0);

@@ -77,6 +77,7 @@ void CheckEnvironment(const ResourceView& owner, const api::Container& executor,
   fields.Entry(values, api::kEnvDispatchNotAfter, number(claim.dispatch_not_after_ms()));
   fields.Entry(values, api::kEnvExecutionNotAfter, number(claim.execution_not_after_ms()));
   fields.Entry(values, api::kEnvTerminationGrace, number(claim.termination_grace_period_seconds()));
+  fields.Entry(values, api::kEnvExpectTarget, IsApply(claim) ? claim.target_identity_digest() : "");
   fields.Entry(values, "PTAH_TARGET_URL", claim.target().url_from().name());
   fields.Entry(values, "PTAH_DEV_URL", claim.observation_dev().url_from().name());
 }
@@ -105,6 +106,21 @@ void CheckVolumes(const api::PodSpec& pod, Fields& fields) {
       fields.Expect("the plan's items", items.size() == 1 && items[0].key() == "plan" &&
                                             items[0].path() == source.config_map().name());
     }
+  }
+}
+
+// The Pod Security level `restricted`, with a user that does not depend on the image.
+void CheckSecurity(const api::PodSpec& pod, Fields& fields) {
+  const api::PodSecurityContext& shared = pod.security_context();
+  fields.Expect("runAsNonRoot",
+                shared.run_as_non_root() && shared.run_as_user() > 0 && shared.run_as_group() > 0);
+  fields.Expect("seccompProfile", shared.seccomp_profile().type() == "RuntimeDefault");
+  for (const api::Container* container : {&pod.init_containers(0), &pod.containers(0)}) {
+    const api::SecurityContext& own = container->security_context();
+    fields.Expect("allowPrivilegeEscalation",
+                  own.has_allow_privilege_escalation() && !own.allow_privilege_escalation());
+    const auto& dropped = own.capabilities().drop();
+    fields.Expect("capabilities", dropped.size() == 1 && dropped[0] == "ALL");
   }
 }
 
@@ -143,6 +159,8 @@ void CheckNewJob(const CheckContext& context, const api::Job& job, Fields& field
   api::CanonicalizeQuantities(resources.mutable_requests());
   api::CanonicalizeQuantities(resources.mutable_limits());
   fields.CopiedByName(executor.resources(), resources);
+  fields.CopiedByName(pod.init_containers(0).resources(), resources);
+  CheckSecurity(pod, fields);
   CheckEnvironment(owner, executor, fields);
   CheckVolumes(pod, fields);
 }

@@ -55,9 +55,9 @@ constexpr char kCurrentPlan[] =
     "executor_image|runner_protocol_version}";
 constexpr char kInputsOfMigrationPlan[] =
     "spec{artifact|policy|target|execution.connect_timeout_seconds},-spec{artifact.oci_ref|"
-    "policy.apply|target.shared_realm},status{artifact.digest|history.fingerprint|"
-    "history.target_identity_digest|execution_binding|verification_policy_uid|"
-    "verification_policy_digest}";
+    "policy.apply|target.shared_realm|target.proxy_keeps_sessions},status{artifact.digest|"
+    "history.fingerprint|history.target_identity_digest|execution_binding|"
+    "verification_policy_uid|verification_policy_digest}";
 constexpr char kValidApproval[] =
     "gone,metadata.deletion_timestamp_ms,spec{schema_ref|migration_ref.uid|plan_ref.uid|"
     "plan_fingerprint|approver.username cleared|mutation_request_uid cleared}";

@@ -67,6 +67,11 @@ bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
       (of_lease(failed) || !rerun.result.status.ok())) {
     return std::all_of(rerun.requests.begin() + at + 1, rerun.requests.end(), of_lease);
   }
+  // report-a-refusal: the status shows why a reading's Job is not created, and the pass then fails.
+  if (failed.kind == api::Kind::kJob && failed.create && !applying) {
+    return !rerun.result.status.ok() && rerun.requests.size() == at + 2 &&
+           rerun.requests.back().kind == start.key->kind;
+  }
   if (failed.write || !rerun.result.requeue_after_ms) return false;
   // A failed check for a live executor counts as finding one, and the Pods that are listed only
   // for a condition can wait. failed-read-proves-nothing checks the verdicts that follow.

@@ -50,6 +50,7 @@ spec:
                         name: {type: string}
                         key: {type: string}
                         optional: {type: boolean}
+                    proxyKeepsSessions: {type: boolean}
                 desired:
                   type: object
                   required: [ociRef]
@@ -413,6 +414,7 @@ spec:
                             name: {type: string}
                             key: {type: string}
                             optional: {type: boolean}
+                        proxyKeepsSessions: {type: boolean}
                     source:
                       type: object
                       properties:
@@ -637,6 +639,7 @@ spec:
                             name: {type: string}
                             key: {type: string}
                             optional: {type: boolean}
+                        proxyKeepsSessions: {type: boolean}
                     coordinationDigest: {type: string}
                     source:
                       type: object
@@ -803,6 +806,7 @@ spec:
                         name: {type: string}
                         key: {type: string}
                         optional: {type: boolean}
+                    proxyKeepsSessions: {type: boolean}
                 artifact:
                   type: object
                   required: [ociRef]
@@ -1104,6 +1108,7 @@ spec:
                             name: {type: string}
                             key: {type: string}
                             optional: {type: boolean}
+                        proxyKeepsSessions: {type: boolean}
                     source:
                       type: object
                       properties:

@@ -41,6 +41,20 @@ rules:
   - apiGroups: [operator.ptah.run]
     resources: [ptahschemas/finalizers, ptahmigrations/finalizers, ptahschemaplans/finalizers]
     verbs: [update]
+  # For the check at start-up that no CRD would drop a field.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames:
+      - ptahschemas.operator.ptah.run
+      - ptahmigrations.operator.ptah.run
+      - ptahschemaplans.operator.ptah.run
+      - ptahschemaplanchunks.operator.ptah.run
+      - ptahmigrationplans.operator.ptah.run
+      - ptahschemaapprovals.operator.ptah.run
+      - ptahmigrationapprovals.operator.ptah.run
+      - ptahrealms.operator.ptah.run
+      - ptahmigrationrunacknowledgments.operator.ptah.run
+    verbs: [get]
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, patch]

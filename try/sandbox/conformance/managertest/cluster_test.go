@@ -2,7 +2,7 @@
 
 // Package managertest tests the manager binary in $PTAH_MANAGER against kube-apiserver, with the
 // manifests in operator/config. It is in this module because the server's storage is. Jobs start only
-// in deletion_test.go. Run it with ./tools/test tests/operator/cluster_test.py.
+// with kubelet_test.go. Run it with ./tools/test tests/operator/cluster_test.py.
 package managertest
 
 import (
@@ -48,7 +48,8 @@ func TestMain(m *testing.M) {
 	authority = must(pki.Open(dir))
 	server = must(apiserver.Start(context.Background(), apiserver.Options{
 		Dir: dir, Assets: apiservertest.Assets(), Authority: authority,
-		Flags:  []string{"--enable-admission-plugins=OwnerReferencesPermissionEnforcement"},
+		Flags: []string{"--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
+			"--enable-priority-and-fairness=true", "--max-requests-inflight=400"},
 		Tunnel: tunnel,
 	}))
 	defer server.Stop()
@@ -194,7 +195,7 @@ spec:
 		group, kind, namespace(t), name, artifact)
 }
 
-func namespace(t *testing.T) string { return strings.ToLower(t.Name()) }
+func namespace(t *testing.T) string { return strings.ToLower(filepath.Base(t.Name())) }
 func jobs(t *testing.T) string      { return "/apis/batch/v1/namespaces/" + namespace(t) + "/jobs" }
 
 // setUp creates the test's namespace. The cluster is restored when the test ends.

@@ -18,13 +18,14 @@ const example = "../../../../operator/example"
 
 // kubelet starts and ends Pods when a test says so. They execute $PTAH_RUNNER on PostgreSQL.
 type kubelet struct {
-	home string   // contains the database's socket
-	logs sync.Map // by URL path
+	home     string // contains the database's socket
+	registry string
+	logs     sync.Map // by URL path
 }
 
 // newKubelet starts an empty database, and serves the manager's requests for logs.
 func newKubelet(t *testing.T, m *manager) *kubelet {
-	k := &kubelet{home: must(os.MkdirTemp("/tmp", "database"))} // A socket's path must be short.
+	k := &kubelet{registry: example + "/registry", home: must(os.MkdirTemp("/tmp", "database"))} // A socket's path must be short.
 	t.Cleanup(func() { os.RemoveAll(k.home) })
 	check(k.database("init", k.home+"/template").Run())
 	postgres := k.database("serve", k.home+"/template")
@@ -74,7 +75,7 @@ func (k *kubelet) finish(t *testing.T, pod object) {
 		}
 	}
 	runner.Env = append(runner.Env, "PTAH_TARGET_URL=postgresql://postgres@/postgres", "PGHOST="+k.home,
-		"PTAH_REGISTRY_DIR="+example+"/registry", "TERMINATION_LOG=/dev/null")
+		"PTAH_REGISTRY_DIR="+k.registry, "TERMINATION_LOG=/dev/null")
 	log, err := runner.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", pod.path(), err, log)

@@ -32,7 +32,8 @@ type manager struct {
 	hook            atomic.Value
 	command         *exec.Cmd
 	hasExited       atomic.Bool
-	webhook, health int64 // ports
+	failsHandshake  atomic.Bool // once
+	webhook, health int64       // ports
 }
 
 func newManager(t *testing.T) *manager {
@@ -41,6 +42,12 @@ func newManager(t *testing.T) *manager {
 	m.proxy.TLS = &tls.Config{
 		Certificates: []tls.Certificate{m.certify("ptah-operator.ptah-system.svc")},
 		ClientAuth:   tls.RequireAnyClientCert,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			if m.failsHandshake.Swap(false) {
+				return nil, net.ErrClosed
+			}
+			return nil, nil
+		},
 	}
 	m.proxy.Config.ErrorLog = log.New(io.Discard, "", 0)
 	m.proxy.StartTLS()

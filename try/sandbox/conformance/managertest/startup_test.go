@@ -47,6 +47,28 @@ func TestMissingCRDIsNamed(t *testing.T) {
 	newManager(t).start().expectExit(1, "missing CRDs in .*: PtahRealm; run")
 }
 
+func TestCRDThatWouldDropARecordPreventsTheStart(t *testing.T) {
+	setUp(t)
+	path := "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/ptahmigrations.operator.ptah.run"
+	edit := func(change func(status map[string]any)) {
+		definition := get(path)
+		change(definition.at("spec", "versions", 0, "schema", "openAPIV3Schema", "properties", "status").(map[string]any))
+		must(asAdmin("PUT", path, definition))
+	}
+	edit(func(status map[string]any) {
+		delete(object(status).at("properties").(map[string]any), "unresolvedRun")
+		delete(object(status).at("properties", "conditions", "items", "properties").(map[string]any), "reason")
+	})
+	newManager(t).start().expectExit(1, "CRD of PtahMigration would drop status.conditions.reason, status.unresolvedRun; run")
+	newManager(t).run("check-stored-state").expectExit(0, "^$")
+
+	edit(func(status map[string]any) {
+		delete(status, "properties")
+		status["x-kubernetes-preserve-unknown-fields"] = true
+	})
+	newManager(t).start("--no-leader-election").awaitLog("controllers started")
+}
+
 func TestNewerStatePreventsTheStart(t *testing.T) {
 	setUp(t)
 	for i := range 100 { // fills the first page of the list
