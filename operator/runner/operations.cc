@@ -6,6 +6,7 @@
 #include "operator/runner/migrations.h"
 #include "operator/runner/report.h"
 #include "operator/runner/schema.h"
+#include "operator/runner/session.h"
 
 namespace ptah_runner {
 namespace {
@@ -13,10 +14,15 @@ namespace {
 namespace operation = api::runner_operation;
 
 absl::StatusOr<Database> OpenDatabase(const Settings& settings, api::FramePayload& frame) {
-  ASSIGN_OR_RETURN(Database database, Database::Connect(settings));
+  ASSIGN_OR_RETURN(Database database, OpenSession(settings));
   ASSIGN_OR_RETURN(*frame.mutable_target_identity_digest(), database.Identity());
   frame.set_observed_dialect(api::DialectOfEngine(settings.engine));
-  RETURN_IF_ERROR(database.Lock(settings));
+  if (!settings.expected_target.empty() &&
+      settings.expected_target != frame.target_identity_digest()) {
+    return Failure(api::error_code::kWrongDatabase,
+                   "the URL leads to another database than the plan's");
+  }
+  RETURN_IF_ERROR(TakeLock(settings, database));
   return database;
 }
 

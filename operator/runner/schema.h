@@ -19,6 +19,7 @@ struct SchemaChange {
   std::string table;
   std::string category;  // As in api::DriftFinding, such as "columns_added".
   std::string statement;
+  std::vector<std::string> partitions = {};  // Those of the table that are in the schema `public`.
 };
 using SchemaChanges = std::vector<SchemaChange>;
 

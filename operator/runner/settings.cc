@@ -50,6 +50,8 @@ Settings SettingsFromEnvironment() {
   settings.artifact_digest = Variable(api::kEnvArtifactDigest);
   settings.engine = Variable(api::kEnvEngine);
   settings.url = Variable("PTAH_TARGET_URL");
+  settings.proxy_keeps_sessions = Variable(api::kEnvProxyKeepsSessions) == "true";
+  settings.pod_name = Variable("HOSTNAME");
   settings.transaction_mode = Variable(api::kEnvTransactionMode, "file");
   settings.connect_timeout_seconds = NumberVariable(api::kEnvConnectTimeout, "10");
   settings.lock_timeout_seconds = NumberVariable(api::kEnvLockTimeout, "300");
@@ -60,6 +62,7 @@ Settings SettingsFromEnvironment() {
   settings.termination_log = Variable("TERMINATION_LOG", api::job_shape::kTerminationMessagePath);
   if (!settings.IsApply()) return settings;
   settings.expected_sequence = Variable(api::kEnvExpectSequence);
+  settings.expected_target = Variable(api::kEnvExpectTarget);
   settings.plan_digest = Variable(api::kEnvPlanContentDigest);
   settings.dispatch_not_after = TimeVariable(api::kEnvDispatchNotAfter);
   settings.execution_not_after = TimeVariable(api::kEnvExecutionNotAfter);

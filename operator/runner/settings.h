@@ -25,11 +25,14 @@ struct Settings {
   int64_t protocol_version = 0;
   std::string artifact_reference, artifact_digest;
   std::string engine, url, transaction_mode;
+  bool proxy_keeps_sessions = false;
+  std::string pod_name;
   int64_t connect_timeout_seconds = 0, lock_timeout_seconds = 0;
   std::vector<std::string> exclude, protected_tables;
 
   // Apply only.
   std::string expected_sequence, plan_digest;
+  std::string expected_target;  // Optional in protocol 1.
   absl::Time dispatch_not_after = absl::InfiniteFuture();
   absl::Time execution_not_after = absl::InfiniteFuture();
   int64_t grace_seconds = 30;

@@ -22,19 +22,23 @@ READY_FOR_QUERY = b"Z\0\0\0\x05"
 # The commands of docs/lifecycle/troubleshooting.md.
 TAKE_LOCK = "SELECT pg_try_advisory_lock(1886675304);"
 FIND_FILE = "SELECT version FROM ptah_history WHERE dirty;"
+HAS_LOCK = "EXISTS (SELECT FROM pg_locks WHERE objid = 1886675304 AND pid = pg_backend_pid())"
 RECORD_FILE = ("UPDATE ptah_history SET dirty = false, checksum = 'sha256:SUM' "
-               "WHERE version = VERSION;")
-REMOVE_ROW = "DELETE FROM ptah_history WHERE version = VERSION;"
-FIND_HOLDER = ("SELECT pid, application_name, client_addr, state, query "
+               f"WHERE version = VERSION AND {HAS_LOCK};")
+REMOVE_ROW = f"DELETE FROM ptah_history WHERE version = VERSION AND dirty AND {HAS_LOCK};"
+FIND_INDEX = ("SELECT indexrelid::regclass FROM pg_index JOIN pg_class ON oid = indexrelid "
+              "WHERE NOT indisvalid AND relkind = 'i';")
+DROP_INDEX = "DROP INDEX CONCURRENTLY INDEX_NAME;"
+FIND_HOLDER = ("SELECT pid, application_name, state, query "
                "FROM pg_stat_activity JOIN pg_locks USING (pid) "
-               "WHERE locktype = 'advisory' AND objid = 1886675304 "
+               "WHERE locktype = 'advisory' AND objid = 1886675304 AND granted "
                "AND datname = current_database();")
 END_HOLDER = "SELECT pg_terminate_backend(PID);"
 
 # An INSERT into `orders` that waits until the test opens the gate. The server would cancel it after
 # the kill if it still checked its connection.
 SLOW_INSERT = "SET client_connection_check_interval = 0; COMMIT; INSERT INTO orders VALUES (1)"
-SLOW_COMMIT = "SET client_connection_check_interval = 0; INSERT INTO orders VALUES (1)"
+SLOW_COMMIT = "SET client_connection_check_interval = 0; INSERT INTO orders VALUES (1); COMMIT"
 GATED_TABLE = """
     CREATE TABLE orders (n int); CREATE TABLE gate ();
     CREATE FUNCTION wait_for_gate() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -59,7 +63,9 @@ def psql_session():
                  text=True) as psql:
         def ask(statement):
             print(statement, "\\echo .", sep="\n", file=psql.stdin, flush=True)
-            return next(iter(list(iter(psql.stdout.readline, ".\n"))), "").strip()
+            rows = list(itertools.takewhile(lambda line: line != ".\n", psql.stdout))
+            assert psql.poll() is None, statement
+            return rows[0].strip() if rows else ""
 
         yield ask
 
@@ -81,7 +87,8 @@ def kill_during_slow_statement(runner, text, mode, timing):
 
 def test_the_page_has_these_commands():
     page = " ".join((TREE / "docs/lifecycle/troubleshooting.md").read_text().split())
-    for command in (TAKE_LOCK, FIND_FILE, RECORD_FILE, REMOVE_ROW, FIND_HOLDER, END_HOLDER):
+    for command in (TAKE_LOCK, FIND_FILE, RECORD_FILE, REMOVE_ROW, FIND_INDEX, DROP_INDEX,
+                    FIND_HOLDER, END_HOLDER):
         assert command in page
 
 
@@ -140,6 +147,23 @@ def test_a_corrected_file_that_was_completed_by_hand_counts_as_applied(runner):
         ask(record_file(ask(FIND_FILE), corrected))
     runner.assert_run(runner.perform("migration-apply"), "up-to-date", [])
     assert orders() == 2
+
+
+def test_a_unique_index_holds_after_the_repair_of_its_failed_build(runner):
+    sql("CREATE TABLE orders (n int); INSERT INTO orders VALUES (1), (1)")
+    runner.settings["transaction_mode"] = "none"
+    runner.approve("CREATE UNIQUE INDEX CONCURRENTLY IF NOT EXISTS by_n ON orders (n)")
+    runner.perform("migration-apply", "RunUncertain")
+    sql("DELETE FROM orders")
+    with psql_session() as ask:
+        ask(REMOVE_ROW.replace("VERSION", "1"))
+        assert ask(FIND_FILE) == "1", "a session without the lock repairs nothing"
+        wait_until(lambda: ask(TAKE_LOCK) == "t")
+        ask(DROP_INDEX.replace("INDEX_NAME", ask(FIND_INDEX)))
+        ask(REMOVE_ROW.replace("VERSION", ask(FIND_FILE)))
+    runner.assert_run(runner.perform("migration-apply"), "applied", [1])
+    sql("INSERT INTO orders VALUES (2), (2)", check=False)
+    assert orders() == 0
 
 
 def test_a_reading_leaves_a_concurrent_index_valid(runner):

@@ -57,6 +57,7 @@ class Runner:
 
     def __init__(self, program, root):
         self.program, self.root = program, root
+        self.hostname = ""
         self.artifact = self.root / "app/v1"
         self.artifact.mkdir(parents=True)
         (self.root / "plan").mkdir()
@@ -71,7 +72,8 @@ class Runner:
         settings = {**self.settings, **settings, "operation": operation}
         env = {f"PTAH_{name.upper()}": str(value) for name, value in settings.items()}
         return subprocess.Popen([self.program], stdout=subprocess.PIPE, text=True,
-                                env={**env, "TERMINATION_LOG": self.root / "summary"})
+                                env={**env, "HOSTNAME": self.hostname,
+                                     "TERMINATION_LOG": self.root / "summary"})
 
     def finish(self, process, error=None):
         """Returns the payload of the frame, which must have the given error code."""
