@@ -22,7 +22,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/run ${{ matrix.part }}
   search:
     uses: ./.github/workflows/gate.yml
@@ -42,7 +42,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 2  # HEAD merges the pull request into HEAD^.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

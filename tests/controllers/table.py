@@ -46,6 +46,7 @@ UNKNOWN = rule(check=["state", "omitted"], state=['App: object.status.phase == "
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
 UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
+IN_POD = {"install": {"manifests": ["objects/operator.yaml"]}, "service-account": "none"}
 
 
 def only(*faults):
@@ -435,6 +436,19 @@ CASES = (
          campaign("updates-in-place", CHANGE,
                   only("crash", "evicted-pod", "broken-rollout", "deleted-child")),
          output="(?s)^(?!.*WARNING)"),
+    *bug("forgets-child", "ConfigMap shop/settings.*data.size", 'response to "create ConfigMap',
+         CHANGE, only("lost-response")),
+    *bug("claim-names-pod", "status.phase", "SIGTERM", IN_POD, only("crash", "shutdown"),
+         output=r"crash \(4\)", replays=True),
+    *bug("marks-file-early", "Missing ConfigMap shop/settings", 'its emptyDir"$',
+         IN_POD, only("crash"), replays=True),
+    *bug("trusts-empty-dir", "Extra ConfigMap shop/backup-", "its Pod is replaced", IN_POD,
+         only("crash"), replays=True),
+    Case("fine-own-pod", campaign("fine-own-pod", IN_POD, only("restarts")),
+         output="(?s)^(?!.*WARNING)"),
+    Case("unused-volume", campaign("unused-volume", only("shutdown"))),
+    *bug("awaits-init-container", "never meets `expect`", "during its init container work",
+         only("evicted-pod"), replays=True),
     *bug("retries-run-out", "status.phase", 'from "patch App', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),

@@ -520,7 +520,7 @@ class TestInit:
                 "RoleBinding", "b", "subjects: [name: runner], roleRef: {kind: Role, name: r}"),
             "manifests/role.yaml": file("Role", "r")})
         assert config["workloads"]["task"]["apply"] == [
-            f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login", "task")]
+            f"manifests/{name}.yaml" for name in ("login", "account", "binding", "role", "task")]
 
     def test_a_name_that_may_be_an_output_adds_no_file_of_another_namespace(self, project):
         config, _ = project.init({
@@ -643,7 +643,8 @@ class TestRules:
 class TestSecrets:
     def test_a_value_inside_a_secret_reaches_no_output(self, project):
         output = project.stopgap(1, "try", "--json=r.json", "--html=r.html", "--", "secret")
-        assert "logging in with <redacted> and abc" in project.read("schedules/1/1.log")
+        output += project.stopgap(1, "replay", "schedules/1/1.schedule", "--trust", "--all")
+        assert "logging in with <redacted> and abc" in output
         for file in (*project.root.glob("r.*"), *project.root.glob("schedules/1/*")):
             output += file.read_text()
         assert "inner-password" not in output

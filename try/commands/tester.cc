@@ -215,8 +215,12 @@ std::string Tester::Save(const SearchView& search, const std::string& title) con
   const Output output(search.session);
   output.WarnOfFailedCalls(search.reference);
   if (options_.schedule_dir.empty()) return "";
-  const SavedReference saved = output.Save(options_.schedule_dir, search, title);
+  const SavedReference saved =
+      output.Save(options_.schedule_dir, search, title,
+                  options_.saves_log ? ReferenceLog::kSaved : ReferenceLog::kOmitted);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
+  if (!options_.saves_log && !search.reference.status.ok() && !saved.paths.empty())
+    base::Warn("`stopgap check` also saves the controller's log");
   return saved.page;
 }
 

@@ -1847,6 +1847,9 @@ type Match struct {
 	// The same for the object's owner. A Deployment counts as the owner of its Pods.
 	Owner []string `protobuf:"bytes,3,rep,name=owner" json:"owner,omitempty"`
 	// Patterns for paths, which include the fields within them: `'status.nodes[*].uptime'`.
+	//
+	// `'Job shop/a: spec'` is a path in one object, and `'Job shop/a:'` is that object as a whole,
+	// as in the check `missing`.
 	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
 	// Patterns for the value that was found, or for the text of an error.
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`

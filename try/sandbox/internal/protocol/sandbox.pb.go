@@ -2310,7 +2310,10 @@ type WriteRecord struct {
 	RunningPods []*RunningPod `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
 	// The calls in the controller's own Go module that have led to the write, innermost first. Empty
 	// for a leader election lock, and if they cannot be read with certainty.
-	Stack         []*Frame `protobuf:"bytes,25,rep,name=stack,proto3" json:"stack,omitempty"`
+	Stack []*Frame `protobuf:"bytes,25,rep,name=stack,proto3" json:"stack,omitempty"`
+	// The lists that a successful patch sets or removes as a whole, unless it has a lock or goes to a
+	// subresource. They are sorted paths as in Facts, with "[]" for any item.
+	UnlockedLists []string `protobuf:"bytes,26,rep,name=unlocked_lists,json=unlockedLists,proto3" json:"unlocked_lists,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2551,6 +2554,13 @@ func (x *WriteRecord) GetRunningPods() []*RunningPod {
 func (x *WriteRecord) GetStack() []*Frame {
 	if x != nil {
 		return x.Stack
+	}
+	return nil
+}
+
+func (x *WriteRecord) GetUnlockedLists() []string {
+	if x != nil {
+		return x.UnlockedLists
 	}
 	return nil
 }
@@ -6334,7 +6344,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\xf8\a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\x9f\b\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -6370,7 +6380,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"awaits_pod\x18= \x01(\bR\tawaitsPod\x12<\n" +
 	"\frunning_pods\x18> \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\x12*\n" +
-	"\x05stack\x18\x19 \x03(\v2\x14.try_.protocol.FrameR\x05stack\"=\n" +
+	"\x05stack\x18\x19 \x03(\v2\x14.try_.protocol.FrameR\x05stack\x12%\n" +
+	"\x0eunlocked_lists\x18\x1a \x03(\tR\runlockedLists\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
