@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
+#include "gate/table_examples.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/table/graph_bytes.h"
@@ -21,7 +22,6 @@
 #include "reports/render/colour.h"
 #include "reports/render/json.h"
 #include "reports/render/schedule_directory.h"
-#include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "reports/tables/durable_writes.h"
 
@@ -58,21 +58,6 @@ absl::StatusOr<int> CheckOrWritePages(const TableOptions& options, const WriteTa
     }
   }
   return stale ? base::kExitStale : base::kExitOk;
-}
-
-// Replays each example from its text, as `stopgap replay` would, to obtain its timeline.
-absl::Status AddTimelines(WriteTable::Row& row) {
-  for (WriteTable::Sentence& sentence : *row.mutable_if_stopped()) {
-    for (WriteTable::Example& example : *sentence.mutable_examples()) {
-      ASSIGN_OR_RETURN(const auto file, engine::ParseSchedule(example.schedule(), row.id()));
-      ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
-      ASSIGN_OR_RETURN(const model::ReplayResult result, model::ReplaySchedule(scenario, file, {}));
-      if (result.divergence || !result.warnings.empty())
-        return absl::InternalError(absl::StrCat("an example of ", row.id(), " does not replay"));
-      example.set_timeline(reports::TimelineText(result.timeline));
-    }
-  }
-  return absl::OkStatus();
 }
 
 // Checks the argument of --example before the exploration, which is slow.
@@ -183,7 +168,8 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
   ASSIGN_OR_RETURN(const model::TableRequest request, RequestForTable(options));
   ASSIGN_OR_RETURN(WriteTable table, model::DeriveTable(request, graphs));
   for (WriteTable::Section& section : *table.mutable_sections()) {
-    for (WriteTable::Row& row : *section.mutable_rows()) RETURN_IF_ERROR(AddTimelines(row));
+    for (WriteTable::Row& row : *section.mutable_rows())
+      RETURN_IF_ERROR(ReplayExamples(row).status());
   }
   int code = base::kExitOk;
   if (options.write || options.check) {
@@ -221,9 +207,15 @@ void CheckTable(int parallel, const std::function<bool()>& keep_going,
   // The code under test may have aborted, which must not look like an outdated page.
   if (absl::IsInternal(graphs.status())) return report.add_table_problems(error);
   if (!graphs.ok()) return report.add_stale(error);
-  const absl::StatusOr<WriteTable> table = model::DeriveTable(request, *graphs);
+  request.wants_examples = [](absl::string_view) { return true; };
+  absl::StatusOr<WriteTable> table = model::DeriveTable(request, *graphs);
   if (!table.ok()) return report.add_stale(std::string(table.status().message()));
   for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
+  for (WriteTable::Row& row : *table->mutable_sections(0)->mutable_rows()) {
+    const absl::StatusOr<std::vector<std::string>> problems = ReplayExamples(row);
+    for (const std::string& message : problems.value_or(std::vector{problems.status().ToString()}))
+      report.add_table_problems(message);
+  }
   for (const std::string& property : table->violated())
     report.add_table_problems(absl::StrCat("a run of the table violates ", property));
   for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))

@@ -30,8 +30,9 @@ absl::StatusOr<model::TableGraphs> ExploreInWorkers(
 absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGraphs& graphs);
 
 // Derives the table of an Apply. Adds to `report` the stops of its scenarios that contradict a
-// sentence, and the rows in which the checked-in page differs. Marks the report as interrupted
-// instead if `keep_going` is set and returns false.
+// sentence, the sentences whose example stops outside its row's window, and the rows in which the
+// checked-in page differs. Marks the report as interrupted instead if `keep_going` is set and
+// returns false.
 void CheckTable(int parallel, const std::function<bool()>& keep_going, reports::GateReport& report);
 
 }  // namespace gate

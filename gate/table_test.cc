@@ -21,6 +21,7 @@
 #include "base/files.h"
 #include "gate/documents.h"
 #include "gate/replay.h"
+#include "gate/table_examples.h"
 #include "model/scenarios/scenario.h"
 #include "model/table/cells.h"
 
@@ -60,7 +61,7 @@ std::string LastCellOf(const WriteTable::Row& row) {
   return absl::StrJoin(sentences, " ");
 }
 
-TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
+TEST(TableTest, CheckNamesOnlyTheRowsThatWereEdited) {
   const std::string checkout = base::Root();
   const std::string copy = testing::TempDir() + "/edited";
   const std::string edited =
@@ -80,17 +81,34 @@ TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
 
   const std::vector<std::string> lines = absl::StrSplit(output, '\n', absl::SkipEmpty());
   EXPECT_THAT(lines, ElementsAre(HasSubstr("durable-writes.md is out of date"),
-                                 HasSubstr("now: | `dispatchStarted`")))
+                                 HasSubstr("now: | `dispatchStarted`"),
+                                 HasSubstr("now: | The Job's create |")))
       << "if the change is intended, run ./stopgap table --write";
 }
 
-TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
-  TableOptions options;
-  options.format = "json";
-  const std::string json = OutputOf(0, [&] { return ShowTable(options, SharedGraphs()); });
-  WriteTable table;
-  ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(json, &table).ok()) << json;
+// Returns the table of `table --format json`, which has examples.
+const WriteTable& SharedTable() {
+  static const WriteTable table = [] {
+    TableOptions options;
+    options.format = "json";
+    const std::string json = OutputOf(0, [&] { return ShowTable(options, SharedGraphs()); });
+    WriteTable parsed;
+    EXPECT_TRUE(google::protobuf::util::JsonStringToMessage(json, &parsed).ok()) << json;
+    return parsed;
+  }();
+  return table;
+}
 
+WriteTable::Row SharedRow(const std::string& id) {
+  for (const WriteTable::Row& row : SharedTable().sections(0).rows()) {
+    if (row.id() == id) return row;
+  }
+  ADD_FAILURE() << "the table has no row " << id;
+  return {};
+}
+
+TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
+  const WriteTable& table = SharedTable();
   const std::string page =
       absl::StrReplaceAll(SourceOf("docs/gate/durable-writes.md"), {{"<br>", " "}});
   std::vector<std::string> ids;
@@ -107,10 +125,29 @@ TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
     EXPECT_THAT(timelines, testing::Not(testing::IsEmpty()));
     EXPECT_THAT(timelines, testing::Each(ContainsRegex("the manager crashes.*manager")));
   }
-  // The rows of the page "Mutation lifecycle".
-  EXPECT_THAT(ids, ElementsAre("finalizer", "claim", "epoch", "projection", "snapshot", "approval",
-                               "mark", "uid", "ttl", "schema-outcome", "migration-outcome",
-                               "release", "retirement", "late-retirement"));
+  EXPECT_THAT(
+      ids, ElementsAre("finalizer", "claim", "lease", "epoch", "projection", "snapshot", "approval",
+                       "mark", "create", "uid", "ttl", "schema-outcome", "migration-outcome",
+                       "release", "lease-release", "retirement", "late-retirement"));
+}
+
+TEST(TableTest, EveryExampleStopsBetweenTheFirstTwoColumnsOfItsRow) {
+  for (WriteTable::Row row : SharedTable().sections(0).rows()) {
+    EXPECT_THAT(row.next_writes(), testing::Not(testing::IsEmpty())) << row.id();
+    EXPECT_THAT(ReplayExamples(row).value(), testing::IsEmpty());
+  }
+}
+
+TEST(TableTest, ASentenceAboutAStopOnEitherSideOfTheWindowIsAProblem) {
+  for (const char* other : {"approval", "create"}) {
+    WriteTable::Row mark = SharedRow("mark");
+    const WriteTable::Sentence usual = SharedRow(other).if_stopped(1);
+    *mark.add_if_stopped() = usual;
+    EXPECT_THAT(ReplayExamples(mark).value(),
+                ElementsAre(absl::StrCat("row mark says \"", usual.text(),
+                                         "\", but its example does not stop between dispatch-mark "
+                                         "and job-created")));
+  }
 }
 
 TEST(TableTest, TheCommandOfARowSavesSchedulesThatReplay) {
@@ -128,8 +165,7 @@ TEST(TableTest, TheCommandOfARowSavesSchedulesThatReplay) {
     replay.file = line.substr(line.rfind(' ') + 1);
     replays.push_back(OutputOf(0, [&] { return RunReplay(replay); }));
   }
-  EXPECT_THAT(replays, ElementsAre(ContainsRegex("crashes right after it creates.*adopts"),
-                                   ContainsRegex("crashes right after it marks.*55s.*unknown")));
+  EXPECT_THAT(replays, ElementsAre(ContainsRegex("crashes right after it marks.*55s.*unknown")));
 }
 
 TEST(TableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
@@ -141,8 +177,7 @@ TEST(TableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   const model::LoadedScenario scenario = *model::LoadNamedScenario("scenarios", "schema-always");
   ASSERT_TRUE(model::CheckAndObserve(scenario, options, request.observed.emplace_back()).ok());
   EXPECT_THAT(model::DeriveTable(request, SharedGraphs())->counterexamples(),
-              testing::Contains(
-                  HasSubstr("row mark says \"if no Job exists, recovery waits for a late create")));
+              testing::Contains(HasSubstr("row mark says \"recovery waits for a late create")));
 }
 
 // After an upgrade during an Apply, the outcome is unknown only if the Job has not yet ended.
@@ -155,8 +190,8 @@ TEST(TableTest, AFilterThatHidesWritesOfItsTitleIsRefuted) {
   Recoveries graph(SharedGraphs().at("schema-component-moved"));
   model::TableObservations observed;
   observed.set_schema(true);
-  *observed.add_rows() = ObserveRow(filtered, rows, graph);
-  EXPECT_THAT(CounterexamplesOf(filtered, {.graphs = {&graph}, .boundaries = &rows}, {observed}),
+  *observed.add_rows() = ObserveRow(filtered, graph);
+  EXPECT_THAT(CounterexamplesOf(filtered, {.graphs = {&graph}}, {observed}),
               testing::Contains(HasSubstr("says \"the outcome is unknown\"")));
 }
 
@@ -174,7 +209,8 @@ TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
   std::map<std::string, WriteTable::Row> rows;
   for (const WriteTable::Row& row : table.sections(0).rows()) rows[row.id()] = row;
   EXPECT_THAT(rows.at("approval").next(), testing::StartsWith("The same pass creates the Job."));
-  EXPECT_THAT(LastCellOf(rows.at("approval")), HasSubstr("adopts the Job"));
+  EXPECT_THAT(rows.at("create").next(),
+              testing::StartsWith("The same pass sets `dispatchStarted`"));
   EXPECT_THAT(rows.at("mark").next() + LastCellOf(rows.at("mark")),
               testing::Not(HasSubstr("unknown")));
   EXPECT_THAT(table.violated(), testing::Contains("unmarked-apply-has-no-job"));

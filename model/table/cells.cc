@@ -15,31 +15,14 @@
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "model/table/conditions.h"
+#include "model/table/window.h"
 
 namespace model::table {
 namespace {
 
-// A write of a row, in one execution of a pass.
-struct Occurrence {
-  Recoveries* recoveries = nullptr;
-  const Edge* edge = nullptr;
-  size_t index = 0;  // Into Edge::writes.
-};
-
-struct Stop {
-  Recoveries* recoveries = nullptr;
-  uint32_t from = 0;
-  Hop hop;
-  uint32_t node = 0;
-};
-
-const Node& NodeOf(const Recoveries* recoveries, uint32_t node) {
-  return recoveries->graph().nodes[node];
-}
-
-bool IsOfSchema(const Recoveries* recoveries) {
-  return NodeOf(recoveries, 0).facts.Has({Fact::kSchema});
-}
+// More alternatives for the write of a later pass would only repeat the third column.
+constexpr size_t kLaterActionsMax = 2;
+constexpr char kOnceTheJobHasEnded[] = " once the Job and its Pod have ended";
 
 const char* ForFamily(bool schema) { return schema ? "for a schema" : "for a migration"; }
 
@@ -56,99 +39,37 @@ std::string Listed(std::vector<std::string> parts, absl::string_view word) {
   return absl::StrCat(absl::StrJoin(parts, ", "), " ", word, " ", last);
 }
 
-// Returns the writes that `spec` matches, with the fewest faults first.
-std::vector<Occurrence> OccurrencesOf(const RowSpec& spec, const std::vector<Recoveries*>& graphs,
-                                      bool simplest) {
-  std::vector<Occurrence> found;
-  for (Recoveries* recoveries : graphs) {
-    const std::vector<bool> within = recoveries->NodesWithin(spec.covers);
-    for (const Node& node : recoveries->graph().nodes) {
-      for (const Edge& edge : node.edges) {
-        if (!within[edge.from] || !IsCovered(edge, spec.covers)) continue;
-        for (size_t at = 0; at < edge.writes.size(); ++at) {
-          const StoredWrite& write = edge.writes[at];
-          const Crash& stop = spec.before ? write.before : write.after;
-          if (stop.node != engine::kNoNode && spec.matches(write))
-            found.push_back({recoveries, &edge, at});
-        }
-      }
-    }
-  }
-  const auto faults = [](const Occurrence& one) {
-    return NodeOf(one.recoveries, one.edge->from).faults + one.edge->writes[one.index].after_fault;
-  };
-  absl::c_stable_sort(found, [&](const auto& a, const auto& b) { return faults(a) < faults(b); });
-  std::map<bool, uint32_t> fewest;
-  for (const Occurrence& one : found) fewest.try_emplace(IsOfSchema(one.recoveries), faults(one));
-  std::erase_if(found, [&](const Occurrence& one) {
-    return simplest && faults(one) > fewest[IsOfSchema(one.recoveries)];
-  });
-  return found;
-}
-
-// Whether the window of `spec`, which a write of `opening` opens, is over before `write`. If one
-// patch has several rows, only the last of them extends beyond it.
-bool EndsWindow(const RowSpec& spec, const std::vector<RowSpec>* rows, const StoredWrite& opening,
-                const StoredWrite& write) {
-  if (rows == nullptr || write.after_fault || write.writes.HasAnyOf(spec.until)) return true;
-  bool later = false;
-  for (const RowSpec& row : *rows) {
-    if (row.matches(write) || (later && row.matches(opening))) return true;
-    later |= row.id == spec.id;
-  }
-  return false;
-}
-
-std::vector<Stop> StopsOf(const RowSpec& spec, const RowScope& scope,
-                          const std::vector<Occurrence>& occurrences) {
-  const bool after = !spec.before;
-  std::vector<Stop> stops;
-  for (const auto& [recoveries, edge, index] : occurrences) {
-    const std::vector<StoredWrite>& writes = edge->writes;
-    for (size_t at = index; at < writes.size(); ++at) {
-      if (at > index && (!after || EndsWindow(spec, scope.boundaries, writes[index], writes[at])))
-        break;
-      const Crash& crash = after ? writes[at].after : writes[at].before;
-      if (crash.node == engine::kNoNode) break;
-      stops.push_back({recoveries, edge->from, edge->Until(crash), crash.node});
-    }
-  }
-  return stops;
-}
-
 // The actions that can follow a row's write.
 struct NextActions {
   std::set<std::string> same_pass;
-  std::set<std::string> later;  // An empty phrase stands for any action that is not decisive.
+  std::set<std::string> later;
   bool pass_ends = false;
-
-  friend bool operator==(const NextActions&, const NextActions&) = default;
+  WriteSet writes;  // Those of all these actions.
 };
 using NextByFamily = std::map<bool, NextActions>;  // By whether the resource is a schema.
 
 NextByFamily NextActionsOf(const RowSpec& spec, const std::vector<Occurrence>& occurrences) {
   NextByFamily by_family;
   std::set<std::pair<const Recoveries*, uint32_t>> ends;
-  for (const auto& [recoveries, edge, index] : occurrences) {
+  for (const Occurrence& occurrence : occurrences) {
+    const auto& [recoveries, edge, index] = occurrence;
     const auto& from = NodeOf(recoveries, edge->from);
     // A bad release makes its Job fail without any fault.
     const bool follows_a_failure =
         from.faults > 0 || edge->writes[index].after_fault || from.facts.Has({Fact::kJobFailed});
     if (follows_a_failure && !spec.needs_a_fault) continue;
     NextActions& next = by_family[IsOfSchema(recoveries)];
-    const auto following =
-        std::find_if(edge->writes.begin() + static_cast<ptrdiff_t>(index) + 1, edge->writes.end(),
-                     [&](const StoredWrite& one) {
-                       return one.action.role != Action::Role::kUnnamed && !spec.matches(one);
-                     });
-    if (following != edge->writes.end()) {
+    if (const StoredWrite* following = NextWriteInPass(spec, occurrence)) {
       next.same_pass.insert(following->action.phrase);
+      next.writes |= following->writes;
       continue;
     }
     next.pass_ends = true;
     if (!ends.emplace(recoveries, edge->to).second) continue;
-    for (const Action& action : recoveries->NextActions(edge->to))
-      next.later.insert(action.role == Action::Role::kDecisive ? action.phrase : "");
+    for (const StoredWrite* following : recoveries->NextWrites(edge->to)) {
+      next.later.insert(following->action.phrase);
+      next.writes |= following->writes;
+    }
   }
   return by_family;
 }
@@ -157,9 +78,8 @@ std::string TextOf(const NextActions& next) {
   const std::string same_pass =
       "the same pass " + Listed({next.same_pass.begin(), next.same_pass.end()}, "or");
   if (!next.same_pass.empty()) return next.pass_ends ? same_pass + ", or ends" : same_pass;
-  // Several later actions would repeat the third column.
-  const bool is_certain = next.later.size() == 1 && !next.later.contains("");
-  return is_certain ? "the pass ends, and a later one " + *next.later.begin() : "the pass ends";
+  if (next.later.empty() || next.later.size() > kLaterActionsMax) return "the pass ends";
+  return "the pass ends, and a later one " + Listed({next.later.begin(), next.later.end()}, "or");
 }
 
 // Returns the second column.
@@ -180,7 +100,7 @@ std::set<Facts> FactsAt(const std::vector<Stop>& stops) {
 
 // Returns the facts in `asked` that have one value at every stop where they have any.
 std::string StoredText(const std::vector<Fact>& asked, const std::set<Facts>& stops) {
-  std::vector<std::string> clauses;
+  std::vector<std::string> clauses, of_a_schema;
   for (const Fact fact : asked) {
     const auto at = [&](bool value) {
       return [=](const Facts& stop) { return stop.Has({fact, value}); };
@@ -192,14 +112,17 @@ std::string StoredText(const std::vector<Fact>& asked, const std::set<Facts>& st
         const bool of_schemas = absl::c_all_of(
             stops, [&](const Facts& stop) { return at(value)(stop) == stop.Has({Fact::kSchema}); });
         if (of_schemas) {
-          clauses.push_back(absl::StrCat("for a schema, ", PhraseOf({fact, value})));
+          of_a_schema.emplace_back(PhraseOf({fact, value}));
         } else if (fact == Fact::kApprovalSpent) {
           clauses.push_back(absl::StrCat(PhraseOf({fact, value}), " (if required)"));
         }
       }
     }
   }
-  return Listed(std::move(clauses), "and");
+  const std::string text = Listed(std::move(clauses), "and");
+  if (of_a_schema.empty()) return text;
+  return absl::StrCat(text, text.empty() ? "for" : ". For", " a schema, ",
+                      Listed(std::move(of_a_schema), "and"));
 }
 
 std::vector<uint32_t> NodesIn(const Recoveries* recoveries, const std::vector<Stop>& stops) {
@@ -253,11 +176,20 @@ std::string TextOf(const Course& course, const Common& common, bool job_may_run)
   parts.push_back(absl::StrCat(
       course.actions.back().phrase,
       common.first_write && common.in_first_pass ? " before anything else" : "",
-      awaits_job ? " once the Job and its Pod have ended" : "",
+      awaits_job ? kOnceTheJobHasEnded : "",
       common.after_user.empty() ? "" : " after a user's \"" + common.after_user + "\""));
   return absl::StrCat(
       Listed(std::move(parts), course.waits || common.in_first_pass ? "and" : "and then"),
       unordered.empty() ? "" : " (on the way it " + Listed(unordered, "and") + ")");
+}
+
+// Joins verb phrases, and says only once that all of them wait for the Job.
+std::string OneOf(std::vector<std::string> alternatives) {
+  const auto awaits_job = [](const std::string& one) { return one.ends_with(kOnceTheJobHasEnded); };
+  if (alternatives.size() < 2 || !absl::c_all_of(alternatives, awaits_job))
+    return absl::StrJoin(alternatives, ", or ");
+  for (std::string& one : alternatives) one.erase(one.rfind(kOnceTheJobHasEnded));
+  return absl::StrCat(absl::StrJoin(alternatives, ", or "), ",", kOnceTheJobHasEnded);
 }
 
 // Restricts `clause` to `family`, unless that is empty: "the Job failed" becomes "a schema's Job
@@ -298,11 +230,11 @@ struct Observed {
   std::function<std::string(const ScheduleWriter&)> example = {};
 };
 
-std::string ScheduleOf(const Stop& stop, const Restart& restart, const Recovery& recovery,
+std::string ScheduleOf(const Stop& stop, const Restart& restart, const std::vector<Hop>& recovery,
                        const ScheduleWriter& schedule_of) {
-  Trail trail = {stop.from, {stop.hop}};
+  Trail trail = stop.trail;
   absl::c_copy(restart.downtime, std::back_inserter(trail.hops));
-  absl::c_copy(recovery.example, std::back_inserter(trail.hops));
+  absl::c_copy(recovery, std::back_inserter(trail.hops));
   return schedule_of(stop.recoveries->graph(), trail);
 }
 
@@ -315,33 +247,48 @@ bool IsSameAfterItsWait(const Observed& timely, const std::string& deadline, con
   return !late.course.waits && late.course.actions == timely.course.actions && late.facts == facts;
 }
 
+// Returns `recovery` as a row with RowSpec::spans_the_job describes it.
+Observed ByTheEndOfTheJob(const Observed& recovery, bool succeeds) {
+  Observed coarse = {{}, {.actions = recovery.course.actions}, {}};
+  coarse.facts.Set(Fact::kSchema, recovery.facts.Has({Fact::kSchema}));
+  coarse.facts.Set(Fact::kJobSucceeds, succeeds);
+  coarse.facts.Set(Fact::kJobFinished, false);
+  coarse.common.after_the_job = succeeds && recovery.common.after_the_job;
+  return coarse;
+}
+
 // Returns the distinct recoveries from `stops`, in their order.
 std::vector<Observed> RecoveriesFrom(const std::vector<Stop>& stops, const RowSpec& spec,
                                      bool simplest) {
   std::vector<Observed> all;
-  std::set<std::pair<const Recoveries*, uint32_t>> seen_stops;
   std::set<std::tuple<Facts, Course, Common>> seen;
   for (const Stop& stop : stops) {
-    if (!seen_stops.emplace(stop.recoveries, stop.node).second) continue;
+    const Node& first = NodeOf(stop.recoveries, stop.first);
     for (const Restart& restart :
          stop.recoveries->RestartsAfter(stop.node, simplest ? nullptr : &spec.covers)) {
       const Node& node = NodeOf(stop.recoveries, restart.node);
-      const std::string& deadline = NodeOf(stop.recoveries, stop.node).deadline;
+      const std::string& deadline = first.deadline;
       const bool is_past_deadline = !deadline.empty() && node.deadline.empty();
       Facts facts = node.facts;
-      facts.Set(Fact::kTemplateChanged,
-                node.job_template != NodeOf(stop.recoveries, stop.node).job_template);
+      facts.Set(Fact::kTemplateChanged, node.job_template != first.job_template);
       for (const auto& [course, recovery] : stop.recoveries->From(restart.node)) {
         // The clock waits for a user who is about to help, which hides the recovery without one.
         if (!simplest && recovery.common.needs_user) continue;
-        const Observed late = {facts, course, recovery.common};
-        const auto is_same = [&](const Observed& timely) {
-          return IsSameAfterItsWait(timely, deadline, late);
+        const auto add = [&](Observed one, const std::vector<Hop>& example) {
+          if (!seen.emplace(one.facts, one.course, one.common).second) return;
+          one.example = std::bind_front(ScheduleOf, stop, restart, std::cref(example));
+          all.push_back(std::move(one));
         };
-        if (is_past_deadline && absl::c_any_of(all, is_same)) continue;
-        if (!seen.emplace(facts, course, recovery.common).second) continue;
-        all.push_back({facts, course, recovery.common,
-                       std::bind_front(ScheduleOf, stop, restart, std::cref(recovery))});
+        const Observed observed = {facts, course, recovery.common};
+        const auto is_same = [&](const Observed& timely) {
+          return IsSameAfterItsWait(timely, deadline, observed);
+        };
+        if (spec.spans_the_job) {
+          for (const auto& [succeeds, example] : recovery.example_by_success)
+            add(ByTheEndOfTheJob(observed, succeeds), example);
+        } else if (!is_past_deadline || absl::c_none_of(all, is_same)) {
+          add(observed, recovery.example);
+        }
       }
     }
   }
@@ -454,14 +401,13 @@ class RecoveryText {
       const Course& course = courses_[outcome];
       Summary summary = Summarize(one, outcome);
       if (also != nullptr && also->course == course) summary.Add(*also);
-      // An exception says only what differs.
-      summary.common.first_write &= one.any_of.empty();
+      // An exception says only what differs, and "without a wait" says enough.
+      summary.common.first_write &= one.any_of.empty() && !any_waits;
       alternatives.push_back(TextOf(course, summary.common, summary.job_may_run));
       if (any_waits && !course.waits) alternatives.back() += " without a wait";
       in_first_pass &= summary.common.in_first_pass;
     }
-    return absl::StrCat(in_first_pass ? "the next pass " : "recovery ",
-                        absl::StrJoin(alternatives, ", or "));
+    return (in_first_pass ? "the next pass " : "recovery ") + OneOf(std::move(alternatives));
   }
 
   // Returns the words before the subject, such as "otherwise, if no Job exists, ".
@@ -520,7 +466,8 @@ struct HazardResult {
 std::vector<HazardResult> SearchHazards(const RowSpec& spec, const RowScope& scope) {
   std::vector<Stop> stops;
   if (!spec.afterwards.empty())
-    stops = StopsOf(spec, scope, OccurrencesOf(spec, scope.hazard_graphs, /*simplest=*/false));
+    stops = StopsOf(spec, OccurrencesOf(spec, scope.hazard_graphs, /*simplest=*/false),
+                    /*simplest=*/false);
   const auto search = [&](Hazard hazard, bool anywhere) -> HazardResult {
     for (const Recoveries* recoveries : scope.hazard_graphs) {
       std::optional<Trail> trail = recoveries->FindHazard(
@@ -530,8 +477,8 @@ std::vector<HazardResult> SearchHazards(const RowSpec& spec, const RowScope& sco
       const Stop& stop = *absl::c_find_if(stops, [&](const Stop& one) {
         return one.recoveries == recoveries && one.node == trail->from;
       });
-      trail->from = stop.from;
-      trail->hops.insert(trail->hops.begin(), stop.hop);
+      trail->from = stop.trail.from;
+      trail->hops.insert(trail->hops.begin(), stop.trail.hops.begin(), stop.trail.hops.end());
       return {hazard, recoveries, *std::move(trail)};
     }
     return {hazard};
@@ -626,7 +573,7 @@ class RowStatements {
   RowStatements(const RowSpec& spec, const RowScope& scope,
                 const std::vector<Occurrence>& occurrences)
       : spec_(spec), next_(NextActionsOf(spec, occurrences)), hazards_(SearchHazards(spec, scope)) {
-    const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+    const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
     stops_ = FactsAt(stops);
     repetition_ = RepetitionAfter(stops, spec);
     texts_ = TextsOf(RecoveriesFrom(stops, spec, scope.simplest));
@@ -697,17 +644,21 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   WriteTable::Row row;
   row.set_id(spec.id);
   row.set_write(spec.title);
-  row.set_next(NextText(NextActionsOf(spec, occurrences)));
-  const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+  const NextByFamily next = NextActionsOf(spec, occurrences);
+  row.set_next(NextText(next));
+  WriteSet writes, next_writes;
+  for (const Occurrence& one : occurrences) writes |= one.write().writes;
+  for (const auto& [schema, actions] : next) next_writes |= actions.writes;
+  for (const Write write : writes) row.add_writes(std::string(InfoOf(write).name));
+  for (const Write write : next_writes) row.add_next_writes(std::string(InfoOf(write).name));
+  const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
   row.set_stops(static_cast<uint32_t>(stops.size()));
   const std::vector<HazardResult> hazards = SearchHazards(spec, scope);
   const size_t leading = spec.invariant ? 1 : 0;
   AddHazards(absl::MakeSpan(hazards).first(leading), scope, row);
   if (spec.says_if_repeated) row.add_if_stopped()->set_text(TextOf(RepetitionAfter(stops, spec)));
   const std::string stored = StoredText(spec.stored, FactsAt(stops));
-  if (spec.before || !stored.empty())
-    row.add_if_stopped()->set_text(
-        AsSentence((spec.before ? "just before this write, " : "") + stored));
+  if (!stored.empty()) row.add_if_stopped()->set_text(AsSentence(stored));
   for (const RecoveryText& text : TextsOf(RecoveriesFrom(stops, spec, scope.simplest)))
     text.AddTo(row, scope.schedule_of);
   AddUserActions(spec, scope, stops, row);
@@ -715,10 +666,9 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   return row;
 }
 
-TableObservations::Row ObserveRow(RowSpec spec, const std::vector<RowSpec>& boundaries,
-                                  Recoveries& graph) {
+TableObservations::Row ObserveRow(RowSpec spec, Recoveries& graph) {
   if (spec.subject) spec.matches = std::bind_front(&Subject::Includes, *spec.subject);
-  const RowScope scope = {.graphs = {&graph}, .hazard_graphs = {&graph}, .boundaries = &boundaries};
+  const RowScope scope = {.graphs = {&graph}, .hazard_graphs = {&graph}};
   const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
   TableObservations::Row row;
   row.set_id(spec.id);
@@ -727,7 +677,7 @@ TableObservations::Row ObserveRow(RowSpec spec, const std::vector<RowSpec>& boun
     row.mutable_later()->Add(next.later.begin(), next.later.end());
     row.set_pass_ends(next.pass_ends);
   }
-  const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+  const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
   for (const Facts& facts : FactsAt(stops)) *row.add_stops() = ToProto(facts);
   const Repetition repetition = RepetitionAfter(stops, spec);
   row.set_some_recovery_repeats(repetition.some_recovery_repeats);

@@ -23,17 +23,15 @@ using ScheduleWriter = std::function<std::string(const Graph& graph, const Trail
 struct RowScope {
   std::vector<Recoveries*> graphs = {};         // For the next action and the recovery.
   std::vector<Recoveries*> hazard_graphs = {};  // For the sentences with "never".
-  // The rows whose writes end this row's window. If null, every write does.
-  const std::vector<RowSpec>* boundaries = nullptr;
-  // Only the stops with the fewest faults in each family, and no fault while the process is down.
+  // Only the stops with the fewest faults in each family, in the pass of the write, and no fault
+  // while the process is down.
   bool simplest = false;
   ScheduleWriter schedule_of = nullptr;  // If set, the sentences get examples.
 };
 
 // Returns the stops of one graph at all writes that the title of `spec` describes, and the
 // recoveries from them.
-TableObservations::Row ObserveRow(RowSpec spec, const std::vector<RowSpec>& boundaries,
-                                  Recoveries& graph);
+TableObservations::Row ObserveRow(RowSpec spec, Recoveries& graph);
 
 // Returns a message for each sentence of the row that the observations of other scenarios
 // contradict.

@@ -59,11 +59,9 @@ class CellsTest : public testing::Test {
     TableObservations observed;
     observed.set_scenario("other");
     observed.set_schema(true);
-    const std::vector<RowSpec> rows = {spec_};
-    *observed.add_rows() = ObserveRow(spec_, rows, other);
-    return CounterexamplesOf(
-        spec_, {.graphs = {&derived}, .hazard_graphs = {&derived}, .boundaries = &rows},
-        {observed});
+    *observed.add_rows() = ObserveRow(spec_, other);
+    return CounterexamplesOf(spec_, {.graphs = {&derived}, .hazard_graphs = {&derived}},
+                             {observed});
   }
 
   bool simplest_ = false;
@@ -80,6 +78,23 @@ TEST_F(CellsTest, AWaitNamesAStoredDeadlineOnlyIfItEndsThere) {
   EXPECT_EQ(Cell(), "Recovery waits for `observeAfter` and proves.");
   graph_.nodes[3].deadline = "`observeAfter`";
   EXPECT_EQ(Cell(), "Recovery waits and proves.");
+}
+
+TEST_F(CellsTest, ARowThatSpansTheJobDependsOnItsEnd) {
+  for (const uint32_t node : {1, 2, 3, 4}) {
+    graph_.nodes[node].facts.Set(Fact::kJobFinished, node > 2);
+    graph_.nodes[node].facts.Set(Fact::kJobFailed, node == 4);
+  }
+  Step(1, 2);
+  Step(2, 3, Edge::Kind::kEnvironment);
+  Pass(3, 7, "credits");
+  Step(2, 4, Edge::Kind::kEnvironment);
+  Pass(4, 7, "gives up");
+  EXPECT_EQ(Cell(), "Recovery credits, or gives up, once the Job and its Pod have ended.");
+  spec_.spans_the_job = true;
+  EXPECT_EQ(Cell(),
+            "Normally recovery credits once the Job and its Pod have ended. If the Job does not "
+            "succeed, recovery gives up.");
 }
 
 TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
@@ -202,6 +217,47 @@ TEST_F(CellsTest, ADerivedRowSaysWhetherItsWriteIsRepeated) {
   EXPECT_THAT(Counterexamples(table), testing::ElementsAre(testing::HasSubstr("may repeat")));
   graph_.nodes[1].edges[0].writes[0].writes = Write::kDispatchMark;
   EXPECT_THAT(Cell(), testing::StartsWith("The write is stored, but the next pass repeats it."));
+}
+
+TEST_F(CellsTest, TheWindowEndsAtTheWriteOfTheSecondColumn) {
+  Pass(1, 7, "gives up");
+  Pass(2, 7, "adopts");
+  StoredWrite& next = graph_.nodes[0].edges[0].writes.emplace_back();
+  next.action = {Action::Role::kDecisive, "creates"};
+  next.after = {.ordinal = 4, .node = 2};
+  EXPECT_EQ(Cell(), "The next pass gives up before anything else.");
+  EXPECT_EQ(row_.next(), "The same pass creates.");
+  next.action.role = Action::Role::kUnnamed;
+  EXPECT_THAT(Cell(), testing::HasSubstr("adopts"));
+  EXPECT_EQ(row_.next(), "The pass ends.");
+}
+
+TEST_F(CellsTest, AfterThePassTheWindowLastsUntilTheNextWrite) {
+  Pass(1, 6, "follows");
+  Step(7, 5, Edge::Kind::kEnvironment);
+  StoredWrite& next = Pass(5, 6, "collects", Action::Role::kRoutine).writes[0];
+  next.before = {.ordinal = 1, .node = 2};
+  next.after = {.ordinal = 2, .node = 3};
+  graph_.nodes[2].facts.Set(Fact::kJobFailed, true);
+  Pass(2, 6, "gives up");
+  Pass(3, 6, "cleans up");
+  EXPECT_EQ(Cell(),
+            "Normally the next pass follows before anything else. If the Job failed, the next pass "
+            "gives up.");
+  EXPECT_EQ(row_.next(), "The pass ends, and a later one collects.");
+}
+
+TEST_F(CellsTest, TheFactsOfOnlyASchemaShareASentence) {
+  spec_.stored = {Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld};
+  Pass(1, 7, "adopts");
+  graph_.nodes[0].edges.push_back(graph_.nodes[0].edges[0]);
+  graph_.nodes[0].edges[1].writes[0].after.node = 2;
+  Pass(2, 7, "adopts");
+  for (const Fact fact : spec_.stored) graph_.nodes[1].facts.Set(fact, true);
+  graph_.nodes[2].facts.Set(Fact::kSchema, false);
+  graph_.nodes[2].facts.Set(Fact::kLeaseHeld, true);
+  EXPECT_THAT(Cell(), testing::StartsWith("The Lease is held. For a schema, `dispatchStarted` is "
+                                          "set and the Job exists. The next pass"));
 }
 
 TEST_F(CellsTest, AStoredFactMustHoldAtEveryStop) {

@@ -1,5 +1,6 @@
 #include "model/table/conditions.h"
 
+#include <iterator>
 #include <map>
 #include <optional>
 #include <tuple>
@@ -133,6 +134,12 @@ std::vector<Case> Separate(const std::vector<Sample>& samples) {
     first.outcomes.insert(samples[at].outcome);
     first.samples.push_back(at);
   }
+  // The last exception may have the same outcomes as the rest, if no fact separates those.
+  while (cases.size() > 1 && cases.end()[-2].outcomes == cases.back().outcomes) {
+    absl::c_copy(cases.end()[-2].samples, std::back_inserter(cases.back().samples));
+    cases.erase(cases.end() - 2);
+  }
+  absl::c_sort(cases.back().samples);
   return cases;
 }
 

@@ -40,6 +40,16 @@ TEST(ConditionsTest, ListBothOutcomesIfNoFactSeparatesThem) {
   EXPECT_THAT(cases[0].outcomes, ElementsAre(0, 1));
 }
 
+TEST(ConditionsTest, HaveNoExceptionThatRepeatsTheRest) {
+  const Literal exists = {Fact::kJobExists}, marked = {Fact::kMarked};
+  // Nothing tells the second sample from the first, which has one more fact.
+  const std::vector<Case> cases = Separate({SampleOf(0, {{Fact::kJobExists, false}, marked}),
+                                            SampleOf(1, {{Fact::kJobExists, false}}),
+                                            SampleOf(0, {exists}), SampleOf(1, {exists})});
+  ASSERT_EQ(cases.size(), 1u);
+  EXPECT_THAT(cases[0].samples, ElementsAre(0, 1, 2, 3));
+}
+
 TEST(ConditionsTest, DoNotExtendToAFamilyInWhichTheyWereNotSeen) {
   const std::vector<Case> cases =
       Separate({SampleOf(0, {{Fact::kSchema, false}, {Fact::kSpecEdited, false}}),

@@ -3,7 +3,6 @@
 #include <array>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/identity.h"
@@ -52,6 +51,8 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"the Job failed", "the Job has not failed"};
     case Fact::kJobFinished:
       return {"the Job has finished", "the Job has not finished"};
+    case Fact::kJobSucceeds:
+      return {"the Job succeeds", "the Job does not succeed"};
     case Fact::kMarked:
       return {"`dispatchStarted` is set", "`dispatchStarted` is not set"};
     case Fact::kExpired:
@@ -296,28 +297,6 @@ bool IsReleaseOwed(const sim::World& world, const ResourceView& view) {
          EpochOf(*lease) == view.release->lease_epoch();
 }
 
-// Whether an approval of the plan in `view`'s retirement record is neither spent nor stale.
-bool HasUsableOldApproval(const sim::World& world, const ResourceView& view) {
-  const std::string plan_uid = api::RetirementOf(view.schema->status()).plan().uid();
-  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
-    if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) return false;
-    const auto& approval = entry.object->As<api::PtahSchemaApproval>();
-    return approval.spec().plan_ref().uid() == plan_uid && !IsSpentApproval(entry.object) &&
-           !IsTrue(approval.status().conditions(), api::condition::kStale);
-  });
-}
-
-// Whether the Job in `view`'s retirement record has no TTL, and the pass has not warned of it.
-bool LeavesRetiredJob(const SentWrite& sent, const ResourceView& view) {
-  const std::string name = api::RetirementOf(view.schema->status()).job().name();
-  const auto* job = sent.world_before->Get<api::Job>(view.key->namespace_, name);
-  const auto names_it = [&](const std::string& warning) {
-    return absl::StrContains(warning, name);
-  };
-  return job != nullptr && !job->spec().has_ttl_seconds_after_finished() &&
-         absl::c_none_of(sent.trace.warnings, names_it);
-}
-
 Action ActionOfOutcome(const ResourceView& after) {
   constexpr auto kDecisive = Action::Role::kDecisive;
   if (HasUnknownOutcome(after)) return {kDecisive, "records an unknown outcome", true};
@@ -376,6 +355,7 @@ Facts FactsBefore(const SentWrite& sent) {
   Facts facts;
   facts.Set(Fact::kMarked, HasApplyClaim(view) && view.claim->dispatch_started());
   facts.Set(Fact::kProofPending, view.proof != nullptr);
+  facts.Set(Fact::kReleasePending, view.release != nullptr);
   return facts;
 }
 
@@ -431,11 +411,12 @@ Action ActionOf(const SentWrite& sent) {
   if (writes == kSchemaClaimEndedByDeletion) return {kDecisive, "drops the claim"};
   if (writes == kJobCreated && IsForReading(sent)) return {kDecisive, "creates the reading's Job"};
   if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
+  if (writes == kJobRecorded) return {kRoutine, "records `jobUID`"};
   if (writes == kDispatchMark) return {kRoutine, "sets `dispatchStarted`"};
   if (writes == kLeaseEpochRecorded) return {kNotable, "records the epoch"};
   if (writes == kSnapshotStored) return {kRoutine, kStoresTheSnapshot};
   if (writes == kSnapshotDropped) return {kNotable, kDiscardsTheSnapshot};
-  if (writes == kPlanProjected) return {kRoutine, "writes a missing projection"};
+  if (writes == kPlanProjected) return {kRoutine, "writes a projection"};
   if (writes == kReleaseCleared) return {kDecisive, "clears `pendingLockRelease`"};
   if (any_of(WriteSet(kLeaseLossRecorded) | kProofLeaseLost | kMarkWithdrawn | kRecordRestored))
     return {kNotable, phrase};
@@ -481,15 +462,8 @@ absl::string_view SentenceOf(Hazard hazard, bool occurs) {
                     : "The record is never cleared before the Lease is released or lost.";
     case Hazard::kWorkDuringRetirement:
       return occurs ? "A claim or another rotation sometimes starts meanwhile."
-                    : "Until then, it never starts a claim or another rotation.";
-    case Hazard::kRetiredApprovalIsLeft:
-      return occurs ? "An unspent approval of the old plan sometimes outlasts the record."
-                    : "Before it clears the record, the manager always marks the old plan's "
-                      "unspent approvals stale.";
-    case Hazard::kRetiredJobIsLeft:
-      return occurs ? "The old Job sometimes gets neither a TTL nor a Warning."
-                    : "Unless the schema is being deleted, it also always gives the old Job a TTL, "
-                      "or warns that it cannot.";
+                    : "The manager never starts a claim or another rotation while the record is "
+                      "stored.";
     case Hazard::kRelease:
       return occurs ? "Recovery sometimes releases the Lease."
                     : "Recovery never releases the Lease.";
@@ -520,14 +494,8 @@ uint32_t HazardsOf(const SentWrite& sent) {
   add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
                                   HasApplyClaim(after) == HasOutcomeOf(*before.claim, after));
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
-  if (!HasRetirement(before)) return hazards;
-  add(Hazard::kWorkDuringRetirement, claims || sent.writes.Has(Write::kSchemaBindingRotated));
-  if (after.schema == nullptr) return hazards;
-  const api::PendingBindingRetirement left = api::RetirementOf(after.schema->status());
-  add(Hazard::kRetiredApprovalIsLeft,
-      !left.has_plan() && HasUsableOldApproval(*sent.world_before, before));
-  add(Hazard::kRetiredJobIsLeft,
-      !left.has_job() && !IsDeleting(before) && LeavesRetiredJob(sent, before));
+  add(Hazard::kWorkDuringRetirement,
+      HasRetirement(before) && (claims || sent.writes.Has(Write::kSchemaBindingRotated)));
   return hazards;
 }
 

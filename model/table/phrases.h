@@ -62,8 +62,9 @@ enum class Fact : uint8_t {
   kFinalizer,
   kEvidenceGone,
   kSqlMayHaveStarted,
+  kJobSucceeds,
 };
-inline constexpr int kFactCount = static_cast<int>(Fact::kSqlMayHaveStarted) + 1;
+inline constexpr int kFactCount = static_cast<int>(Fact::kJobSucceeds) + 1;
 
 // A fact or its negation.
 struct Literal {
@@ -104,7 +105,8 @@ class Facts {
   uint64_t true_ = 0;
 };
 
-// Returns the facts about `resource`, except kTemplateChanged, which compares two states.
+// Returns the facts about `resource`, except kTemplateChanged and kJobSucceeds, which need two
+// states.
 Facts FactsOf(const sim::World& world, const lifecycle::api::Key& resource);
 
 // Returns those facts just before a write on which the title of a row can depend.
@@ -147,8 +149,6 @@ enum class Hazard : uint8_t {
   kBothOrNeither,
   kReleaseForgotten,
   kWorkDuringRetirement,
-  kRetiredApprovalIsLeft,
-  kRetiredJobIsLeft,
   kRelease,
 };
 

@@ -175,16 +175,19 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
   if (!fresh) return courses;
   const auto add = [&](const Progress& done, const std::vector<Hop>& hops, bool decided) {
     const bool waits = decided && done.elapsed_ms > 0;
-    const Common common = {
-        .until = done.until,
-        .in_first_pass = decided && !done.passed,
-        .first_write = decided && !done.wrote,
-        .after_the_job = decided && !graph_.nodes[done.node].facts.Has({Fact::kJobFinished, false}),
-        .begins = done.begins,
-        .after_user = done.user_action,
-        .needs_user = !done.user_action.empty()};
-    courses.try_emplace({waits, done.actions}, Recovery{common, hops})
-        .first->second.common.Merge(common);
+    const Facts& facts = graph_.nodes[done.node].facts;
+    const Common common = {.until = done.until,
+                           .in_first_pass = decided && !done.passed,
+                           .first_write = decided && !done.wrote,
+                           .after_the_job = decided && !facts.Has({Fact::kJobFinished, false}),
+                           .begins = done.begins,
+                           .after_user = done.user_action,
+                           .needs_user = !done.user_action.empty()};
+    Recovery& recovery =
+        courses.try_emplace({waits, done.actions}, Recovery{common, hops}).first->second;
+    recovery.common.Merge(common);
+    recovery.example_by_success.try_emplace(
+        facts.Has({Fact::kJobFinished}) && facts.Has({Fact::kJobFailed, false}), hops);
   };
   std::deque<std::pair<Progress, std::vector<Hop>>> open = {{{.node = restart}, {}}};
   std::set<Progress> seen;
@@ -212,18 +215,18 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
   return courses;
 }
 
-std::set<Action> Recoveries::NextActions(uint32_t node) const {
-  std::set<Action> actions;
+std::vector<const StoredWrite*> Recoveries::NextWrites(uint32_t node) const {
+  std::vector<const StoredWrite*> writes;
   Reachable(graph_, {node}, [&](const Edge& edge) {
     if (!edge.fault_free || edge.disturbance != Disturbance::kNone) return false;
     for (const StoredWrite& write : edge.writes) {
       if (write.action.role == Action::Role::kUnnamed) continue;
-      actions.insert(write.action);
+      writes.push_back(&write);
       return false;
     }
     return true;
   });
-  return actions;
+  return writes;
 }
 
 std::set<std::string> Recoveries::NeededUserActions(const std::vector<uint32_t>& starts) const {

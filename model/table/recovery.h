@@ -44,6 +44,8 @@ struct Common {
 struct Recovery {
   Common common;
   std::vector<Hop> example;  // A shortest one.
+  // Likewise, by whether the Job has succeeded at its end.
+  std::map<bool, std::vector<Hop>> example_by_success = {};
 };
 
 // A state in which the next process may start, and the steps from the stop to it.
@@ -76,9 +78,8 @@ class Recoveries {
   // simulated clock waits for them.
   const std::map<Course, Recovery>& From(uint32_t restart);
 
-  // Returns the actions that can come first after `node` without a fault or a disturbance, except
-  // renewals.
-  std::set<Action> NextActions(uint32_t node) const;
+  // Returns the named writes that can come first after `node` without a fault or a disturbance.
+  std::vector<const StoredWrite*> NextWrites(uint32_t node) const;
 
   // Returns the names of the user actions on offer wherever unprompted steps from `starts` can no
   // longer end the scenario.

@@ -30,6 +30,8 @@ std::vector<std::string> BothFamilies(absl::string_view name) {
 
 bool Subject::Includes(const StoredWrite& write) const {
   if (any_release) return write.stages_release;
+  if (write.action.role == Action::Role::kUnnamed && write.writes == Write::kLeaseHeld)
+    return false;  // A renewal.
   if (absl::c_none_of(writes, [&](Write one) { return write.writes.Has(one); })) return false;
   return written_while ? write.facts.Has(*written_while) : write.claim == ClaimKind::kChange;
 }
@@ -37,11 +39,9 @@ bool Subject::Includes(const StoredWrite& write) const {
 std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
   using enum Fact;
   using enum Disturbance;
-  const auto retirement = [&](const char* side, Fact fact) {
-    return absl::StrCat(
-        "A schema's new execution binding and any ",
-        concessions.has_retirement_record ? "`pendingBindingRetirement`" : "retirement record",
-        ", ", side, " the outcome patch (while ", PhraseOf(Literal{fact}), ")");
+  const auto rotation = [](absl::string_view record, Fact fact) {
+    return absl::StrCat("A schema's new execution binding", record, ", while ",
+                        PhraseOf(Literal{fact}));
   };
   std::vector<RowSpec> rows = {
       {.id = "finalizer",
@@ -52,13 +52,16 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
        .title = "`activeOperation`, with the Job's name",
        .subject = Subject{{Write::kClaimWritten}},
        .stored = {kSqlMayHaveStarted}},
-      {.id = "epoch",
-       .title = "`leaseEpoch`, after the Lease was taken, or taken again after its loss",
-       .subject = Subject{{Write::kLeaseEpochRecorded, Write::kLeaseLossRecorded}},
-       .before = true,
+      {.id = "lease",
+       .title = "The Lease, taken for the claim, or taken again after its loss",
+       .subject = Subject{{Write::kLeaseHeld}},
        .covers = {kDeletedLease},
        .stored = {kLeaseHeld, kEpochRecorded},
        .scenarios = BothFamilies("lease-deleted")},
+      {.id = "epoch",
+       .title = "`leaseEpoch`",
+       .subject = Subject{{Write::kLeaseEpochRecorded}},
+       .stored = {kEpochRecorded, kSqlMayHaveStarted}},
       {.id = "projection",
        .title = "A schema plan's projection ConfigMaps",
        .subject = Subject{{Write::kPlanProjected}},
@@ -83,16 +86,23 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
       {.id = "mark",
        .title = "`dispatchStarted`",
        .subject = Subject{{Write::kDispatchMark}},
-       .covers = {kDeletedJob},
-       .stored = {kSqlMayHaveStarted, kApprovalSpent},
+       .stored = {kJobExists, kApprovalSpent},
        .afterwards = {Hazard::kCreate}},
+      {.id = "create",
+       .title = "The Job's create",
+       .subject = Subject{{Write::kJobCreated}},
+       .covers = {kDeletedJob, kAnnotatedJob},
+       .stored = {kSqlMayHaveStarted, kUidRecorded},
+       .afterwards = {Hazard::kCreate},
+       .scenarios = {"schema-job-annotated", "migration-job-annotated", "schema-job-deleted",
+                     "migration-job-deleted"}},
       {.id = "uid",
        .title = "`jobUID`",
        .subject = Subject{{Write::kJobRecorded, Write::kJobAdopted}},
-       .before = true,
-       .covers = {kAnnotatedJob},
-       .stored = {kJobExists, kUidRecorded},
-       .scenarios = BothFamilies("job-annotated")},
+       .spans_the_job = true,
+       .stored = {kSqlMayHaveStarted, kUidRecorded},
+       .scenarios = {"schema-never-corrected", "migration-never-corrected",
+                     "schema-apply-never-starts", "migration-apply-never-starts"}},
       {.id = "ttl",
        .title = "The Job's cleanup TTL",
        .subject = Subject{{Write::kJobCleanupSet}},
@@ -118,28 +128,31 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
       {.id = "release",
        .title = "`pendingLockRelease`",
        .subject = Subject{.any_release = true},
-       .until = Write::kReleaseCleared,
        .covers = {kNewBinding},
        .anywhere = {Hazard::kReleaseForgotten},
        .scenarios = {"schema-upgraded-job-deleted", "migration-upgraded"}},
+      {.id = "lease-release",
+       .title = "The Lease's release, while `pendingLockRelease` is set",
+       .subject =
+           Subject{.writes = {Write::kLeaseReleased}, .written_while = Literal{kReleasePending}},
+       .stored = {kLeaseHeld}},
       {.id = "retirement",
-       .title = retirement("instead of", kMarked),
+       .title = rotation(concessions.has_retirement_record ? " and `pendingBindingRetirement`" : "",
+                         kMarked),
        .subject =
            Subject{.writes = {Write::kSchemaBindingRotated}, .written_while = Literal{kMarked}},
        .covers = {kNewBinding, kDeletedJob},
        .needs_a_fault = true,
-       .stored = {kClaim, kOutcomeUnknown, kProofPending},
-       .anywhere = {Hazard::kRetiredApprovalIsLeft, Hazard::kRetiredJobIsLeft,
-                    Hazard::kWorkDuringRetirement},
+       .stored = {kOutcomeUnknown},
+       .anywhere = {Hazard::kWorkDuringRetirement},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
-       .hazard_scenarios = {"schema-rolled-back", "schema-upgraded-then-orphaned"}},
+       .hazard_scenarios = {"schema-rolled-back"}},
       {.id = "late-retirement",
-       .title = retirement("after", kProofPending),
+       .title = rotation("", kProofPending),
        .subject = Subject{.writes = {Write::kSchemaBindingRotated},
                           .written_while = Literal{kProofPending}},
        .covers = {kNewBinding},
        .needs_a_fault = true,
-       .stored = {kProofPending},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"}},
   };
   for (RowSpec& row : rows) row.matches = std::bind_front(&Subject::Includes, *row.subject);
@@ -219,7 +232,8 @@ std::vector<std::string> FurtherScenarios() {
           "schema-second-pod",
           "schema-stray-retirement",
           "schema-suspended-for-good",
-          "schema-upgraded"};
+          "schema-upgraded",
+          "schema-upgraded-then-orphaned"};
 }
 
 // Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is

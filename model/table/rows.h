@@ -34,13 +34,12 @@ struct RowSpec {
   // If set, the row is checked against these writes, whichever it has been derived from.
   std::optional<Subject> subject = {};
   std::function<bool(const StoredWrite&)> matches = {};  // The writes from which it is derived.
-  // Describe the stop before the write. Otherwise the row describes those from just after it to the
-  // next write that has a row.
-  bool before = false;
-  WriteSet until = {};  // These end the window too.
   Disturbances covers = {};
   // No run without faults makes the write, so the second column describes all that the row covers.
   bool needs_a_fault = false;
+  // The Job runs within the window. So its end tells the recoveries apart, and not the state at the
+  // restart, and they name no waits. Its `scenarios` are those in which the Job fails.
+  bool spans_the_job = false;
   bool names_user_actions = false;       // Say so if a migration may need a user.
   bool says_if_repeated = false;         // Say whether recovery finds the write or repeats it.
   std::vector<Fact> stored = {};         // Stated if they are the same at all of those stops.
@@ -52,8 +51,8 @@ struct RowSpec {
   std::vector<std::string> hazard_scenarios = {};  // Needed only for its hazards.
 };
 
-// Returns the rows of the page "Mutation lifecycle", in the order of their writes, for a design
-// with `concessions`.
+// Returns the rows of an Apply, in the order of their writes, for a design with `concessions`:
+// those of the page "Mutation lifecycle", and those of the Lease and of the Job's create.
 std::vector<RowSpec> ApplyRows(const Concessions& concessions);
 
 // Returns a row for each declared write that may get one. The table of an Apply has those that an

@@ -126,11 +126,12 @@ std::vector<std::string> ApplyConditions() {
           "that only read make some of the same writes.",
           "The Lease is free at first. If an earlier run has left it to expire, a claim waits for "
           "that, and may expire itself.",
-          "The second column describes a run in which nothing fails.",
+          "The second column describes a run in which nothing fails. It skips three writes that "
+          "decide nothing: a renewal of the Lease, its fence, and the copy of an `unresolvedRun`.",
           "The process may stay down for any length of time. Recovery then meets no fault.",
           "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "
           "deletion, are covered only where the list below names them.",
-          "\"Never\" and \"always\" hold under any fault that the gate's assumptions allow, except "
+          "\"Never\" holds under any fault that the gate's assumptions allow, except "
           "a restore from a backup."};
 }
 
@@ -189,25 +190,18 @@ void InsertDerivedRows(const Graph& graph, std::vector<RowSpec>& rows) {
   }
 }
 
-// Returns the writes of a shortest fault-free run that have a row, and the decisive
-// ones within a row's window.
+// Returns the writes of a shortest fault-free run that have a row.
 WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& rows) {
   WriteTable::Sequence sequence;
   sequence.set_family(graph.nodes[0].facts.Has({Fact::kSchema}) ? "schema" : "migration");
   for (const Edge* edge : FaultFreeRun(graph)) {
-    const RowSpec* window = nullptr;
     for (const StoredWrite& write : edge->writes) {
-      if (window != nullptr && write.writes.HasAnyOf(window->until)) window = nullptr;
       const auto row =
           absl::c_find_if(rows, [&](const RowSpec& one) { return one.matches(write); });
-      if (row == rows.end() && (window == nullptr || write.action.role != Action::Role::kDecisive))
-        continue;
+      if (row == rows.end()) continue;
       WriteTable::Sequence::Write& shown = *sequence.add_writes();
       shown.set_title(write.action.phrase);
-      shown.set_row(row == rows.end() ? window->id : row->id);
-      for (const RowSpec& one : rows) {
-        if (one.matches(write)) window = &one;
-      }
+      shown.set_row(row->id);
     }
   }
   return sequence;
@@ -299,7 +293,7 @@ class TableBuilder {
     const std::vector<KnownWindow>& windows = ConcessionsOf(table_.design()).windows;
     used_.Use(ScenariosOfAnApply(ConcessionsOf(table_.design())));
     WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
-    std::vector<RowSpec> rows = rows_;
+    std::vector<RowSpec> rows = ApplyRows(ConcessionsOf(table_.design()));
     for (const Recoveries* plain : used_.Use(PlainScenarios()))
       InsertDerivedRows(plain->graph(), rows);
     std::multimap<const RowSpec*, KnownWindow> opened;
@@ -308,9 +302,7 @@ class TableBuilder {
       opened.emplace(row == nullptr ? &rows.back() : row, window);
     }
     for (const RowSpec& row : rows) {
-      const RowScope scope = {.graphs = used_.Use(ScenariosOf(row)),
-                              .hazard_graphs = used_.all(),
-                              .boundaries = &rows_};
+      const RowScope scope = {.graphs = used_.Use(ScenariosOf(row)), .hazard_graphs = used_.all()};
       WriteTable::Row& added = AddRow(row, scope, section);
       for (const Disturbance disturbance : row.covers)
         added.add_covers(std::string(PhraseOf(disturbance)));
@@ -327,18 +319,24 @@ class TableBuilder {
   }
 
   void AddSectionsOfEveryWrite() {
+    // The Jobs of these scenarios fail without a fault, so their runs would count as the simplest.
+    std::vector<Recoveries*> graphs = used_.all();
+    for (const RowSpec& row : ApplyRows(ConcessionsOf(table_.design()))) {
+      if (!row.spans_the_job) continue;
+      for (const Recoveries* failing : used_.Use(row.scenarios)) std::erase(graphs, failing);
+    }
     WriteSet reached;
     for (const auto& [claim, heading] : {std::pair{ClaimKind::kChange, "Every write of an Apply"},
                                          {ClaimKind::kReading, "Every write of a reading"},
                                          {ClaimKind::kNone, "Every write without a claim"}}) {
-      WriteTable::Section& section = AddSection(
-          heading,
-          {absl::StrCat("A row describes a stop just after the write, in the runs of each family "
-                        "that reach it with the fewest faults among ",
-                        BoundText(used_.all()), "."),
-           "The process restarts at once, and no fault follows the stop."});
+      WriteTable::Section& section =
+          AddSection(heading, {absl::StrCat("A row describes a stop in the pass of its write, "
+                                            "before the next write, in the runs of each family "
+                                            "that reach it with the fewest faults among ",
+                                            BoundText(graphs), "."),
+                               "The process restarts at once, and no fault follows the stop."});
       for (const Write write : AllWrites()) {
-        auto row = Describe(RowOf(write, claim), {.graphs = used_.all(), .simplest = true});
+        auto row = Describe(RowOf(write, claim), {.graphs = graphs, .simplest = true});
         if (!row) continue;
         *section.add_rows() = *std::move(row);
         reached |= write;
@@ -350,7 +348,6 @@ class TableBuilder {
   }
 
   const TableRequest& request_;
-  const std::vector<RowSpec> rows_ = ApplyRows(ConcessionsOf(request_.options.design.name));
   UsedGraphs used_;
   std::map<std::string, LoadedScenario> scenarios_;      // By name.
   const std::shared_ptr<Caches> caches_ = MakeCaches();  // For the runs of the examples.
@@ -405,11 +402,10 @@ absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, Chec
   table::Recoveries recoveries(graph);
   observations.set_scenario(scenario.name);
   observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);
-  const std::vector<table::RowSpec> rows = table::ApplyRows(ConcessionsOf());
-  for (const table::RowSpec& row : rows)
-    *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
+  for (const table::RowSpec& row : table::ApplyRows(ConcessionsOf()))
+    *observations.add_rows() = table::ObserveRow(row, recoveries);
   for (const table::RowSpec& row : table::DerivedRows())
-    *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
+    *observations.add_rows() = table::ObserveRow(row, recoveries);
   return result;
 }
 

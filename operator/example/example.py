@@ -145,7 +145,7 @@ def main():
             runner, *managers = build(state, "runner/ptah-runner", "manager/ptah-manager",
                                       "manager/ptah-manager-exchanged")
             install(state, runner, *managers)
-            central = {"focus": ROWS["mark"] + ROWS["outcome"]}
+            central = {"focus": ROWS["mark"] + ROWS["create"] + ROWS["outcome"]}
             usual, exchanged = (campaign(manager, runner, state) for manager in managers)
             for name, settings in (
                     ("ptah", with_containers(usual, runner, state) | central),

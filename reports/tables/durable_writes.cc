@@ -22,8 +22,9 @@ constexpr const char* kWriteColumns[] = {"Durable write", "What may happen next"
                                          "If the process stops in between"};
 constexpr char kUserColumn[] = "Helpful user actions";
 constexpr char kPurpose[] =
-    "The operator's process can stop at any moment of an Apply. Each row is one write that "
-    "survives such a stop,\nand says how the next process recovers from there.";
+    "The operator's process can stop at any moment of an Apply. Each row is the window between "
+    "a write\nthat survives such a stop and the next write, and says how the next process recovers "
+    "from a stop in that\nwindow. If the pass ends, the window lasts until a later pass writes.";
 
 std::string TitleOfTable(const WriteTable& table) {
   return table.design() == kCurrentDesign

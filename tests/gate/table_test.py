@@ -11,9 +11,9 @@ import pytest
 from support import TREE
 
 PAGE = (TREE / "docs/gate/durable-writes.md").read_text()
-# The rows of the page "Mutation lifecycle".
-ROWS = ["finalizer", "claim", "epoch", "projection", "snapshot", "approval", "mark", "uid", "ttl",
-        "schema-outcome", "migration-outcome", "release", "retirement", "late-retirement"]
+ROWS = ["finalizer", "claim", "lease", "epoch", "projection", "snapshot", "approval", "mark",
+        "create", "uid", "ttl", "schema-outcome", "migration-outcome", "release", "lease-release",
+        "retirement", "late-retirement"]
 
 
 def cell(row):
