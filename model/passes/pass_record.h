@@ -33,7 +33,7 @@ enum class WriteFault : uint8_t {
   kConflict,       // 409; nothing is stored.
   kLostNotStored,  // 504; nothing is stored.
   kLostStored,     // The same 504, but the server handled the request.
-  kRefused,        // A Job create is rejected before storage: 429, or 500 from a webhook call.
+  kRefused,        // The request is refused before storage (sim/apiserver/refusals.h).
   kErrorStored,    // 500, but the server handled the request.
   kLate,           // 504; the request stays in flight and is stored later or never.
   kForbidden,      // This and later requests of its kind are rejected (sim/users/rejections.h).
@@ -46,11 +46,14 @@ struct PassId {
   size_t work = 0;     // Index into Process::work.
 };
 
+class PassRunner;
+
 // Summarizes the calls and responses of a pass up to some point, including those before a pause.
 struct PassTrace {
   const Concessions* concessions = &ConcessionsOf();  // Of the design that runs the pass.
 
   const lifecycle::api::Timing* timing = nullptr;  // Of the manager. Not owned.
+  const PassRunner* runner = nullptr;              // The one that runs the pass. Not owned.
   PassId id;
   lifecycle::api::Key resource;
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
@@ -64,7 +67,7 @@ struct PassTrace {
   bool create_stored = false;     // The Job was stored.
   bool create_refused = false;    // The create was rejected before storage.
   bool create_ambiguous = false;  // The response did not show whether the Job was stored.
-  std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
+  std::string forbidden;          // The server's message for the last persistent rejection, if any.
 
   bool read_job = false;                 // A direct get of a Job returned, possibly with NotFound.
   bool found_job = false;                // A direct get returned a Job.
@@ -80,8 +83,14 @@ struct PassTrace {
   std::optional<size_t> cached_wrongly_at;
   size_t read_failed_at = 0;
 
+  // Its first request that RBAC denied, if any, and the number of timeline events up to that.
+  std::string denied;
+  size_t denied_at = 0;
+
   std::vector<std::string> decisions;  // UIDs of approvals and acknowledgments read directly.
   std::vector<std::string> warnings;   // Messages of the Warning Events emitted.
+  // The same for RequestFailed, which promises a retry and so announces no loss.
+  std::vector<std::string> retries;
 };
 
 // One write request and its effect.
@@ -89,6 +98,8 @@ struct SentWrite {
   lifecycle::api::Request request;
   lifecycle::api::Response response;  // As seen by the controller.
   WriteFault fault = WriteFault::kNone;
+  uint8_t refusal =
+      0;  // For kRefused, kForbidden and kThrottled: an index into RecordedRefusals().
   bool stored = false;
   bool refused = false;  // The API server rejected it: admission, validation or a precondition.
   // The persistent rejection that refused it: kForbidden, kThrottled or kNone.

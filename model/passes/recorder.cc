@@ -113,7 +113,10 @@ void PassRecorder::AddCount(const api::CountCall& call) {
 }
 
 void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
-  if (call.warning) trace_.warnings.push_back(call.message);
+  if (call.warning) {
+    (call.reason == api::event::kRequestFailed ? trace_.retries : trace_.warnings)
+        .push_back(call.message);
+  }
   Note([&] {
     engine::Event event;
     if (call.warning) event.set_kind(engine::Event::WARNING);
@@ -162,11 +165,24 @@ void PassRecorder::AddLogRead(bool failed) {
   trace_.read_log |= !failed;
 }
 
+void PassRecorder::AddDenial(absl::string_view message, api::Site site) {
+  Note([&] {
+    engine::Event event;
+    event.set_kind(engine::Event::READ);
+    event.set_text(absl::StrCat("is denied a request: ", message));
+    SetSource(site, event);
+    return event;
+  });
+  if (!trace_.denied.empty()) return;
+  trace_.denied = absl::StrCat(message, ", at ", site.file, ":", site.line);
+  trace_.denied_at = run_ == nullptr ? 0 : run_->position().events;
+}
+
 SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
   sent.site = site;
   const bool rejected = sent.rejection != WriteFault::kNone;
   trace_.faulted |= rejected || sent.fault != WriteFault::kNone;
-  if (sent.rejection == WriteFault::kForbidden) {
+  if (rejected) {
     trace_.forbidden = api::ApiErrorOf(sent.response.status)->message;
   }
   if (IsJobCreate(sent.request)) {
@@ -200,12 +216,15 @@ void PassRecorder::Resume(const PassTrace& paused) {
   const PassTrace fresh = std::exchange(trace_, paused);
   trace_.concessions = fresh.concessions;
   trace_.timing = fresh.timing;
+  trace_.runner = fresh.runner;
   trace_.start = fresh.start;
   trace_.resumed = true;
   trace_.writes = fresh.writes;
   trace_.warnings.clear();  // The controller emits them again while it is rerun.
+  trace_.retries.clear();
   // The timeline events before the pause belong to another step.
   trace_.read_failed_at = 0;
+  trace_.denied_at = 0;
   if (trace_.cached_wrongly_at) trace_.cached_wrongly_at = 0;
 }
 

@@ -41,6 +41,34 @@ TEST(ScheduleFileTest, BeginsWithTheHeaderByWhichReplayRecognizesIt) {
                                   "# proto-message: try_.schedule.Schedule\n"));
 }
 
+TEST(ScheduleFileTest, HasAVersionAndRejectsAnotherOne) {
+  const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
+  EXPECT_THAT(text, testing::HasSubstr("\nversion: 1\n"));
+  EXPECT_THAT(ScheduleErrorWith("sha256", "new_field: 1\nversion: 2\nsha256"),
+              testing::StartsWith("f: expected schedule version 1, got 2"));
+}
+
+TEST(ScheduleFileTest, DropsTheValuesOfRulesThatAreGone) {
+  const std::string rules = R"(
+      rules { match { field: "a" when: ["gone", "varies"] } action: "ignore" reason: "kept" }
+      rules { match { field: "a" when: "gone" } action: "ignore" reason: "never matches" }
+      rules { match { check: "gone" } action: "warn" reason: "never matches" }
+      states_max)";
+  const config::Campaign campaign =
+      ParseSchedule(absl::StrReplaceAll(kScheduleText, {{"states_max", rules}}), "f")
+          .value()
+          .settings.campaign;
+  ASSERT_EQ(campaign.rules_size(), 1);
+  EXPECT_THAT(campaign.rules(0).match().when(), testing::ElementsAre("varies"));
+}
+
+TEST(ScheduleFileTest, IsNotEditedBySavingItOnWindows) {
+  const std::string text =
+      absl::StrReplaceAll(FormatSchedule(ExampleSchedule(), Environment({})), {{"\n", "\r\n"}});
+  const std::string saved = "\xEF\xBB\xBF" + text.substr(0, text.size() - 2);
+  EXPECT_FALSE(ParseSchedule(saved, "f").value().is_edited);
+}
+
 TEST(ScheduleFileTest, NoticesAnEditedValueButNotAComment) {
   const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
   EXPECT_FALSE(ParseSchedule(text + "# A comment.\n", "f").value().is_edited);
@@ -107,7 +135,7 @@ TEST(ScheduleFileTest, NamesTheLineOfAnInvalidRun) {
 
 TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
   const std::string text = kScheduleText;
-  for (size_t size = 0; size < text.size(); ++size)
+  for (size_t size = 0; size < text.size() - 1; ++size)
     EXPECT_TRUE(absl::IsInvalidArgument(ParseSchedule(text.substr(0, size), "f").status())) << size;
   EXPECT_EQ(ScheduleErrorWith("sha256: \"stale\"\n", ""),
             "f:13: expected sha256: the file is truncated");

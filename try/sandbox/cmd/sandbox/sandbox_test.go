@@ -64,8 +64,8 @@ type client struct {
 	// For the following runs.
 	hasWorkLeft   bool // the answer to each question
 	seed          uint64
+	replacesPod   bool
 	longestWaitMs []int64
-	mayBeCut      bool
 }
 
 // launch starts a sandbox, optionally through a wrapper command.
@@ -172,8 +172,8 @@ func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...
 		Fault:         fault,
 		TimeoutMs:     60000,
 		Seed:          c.seed,
+		ReplacesPod:   c.replacesPod,
 		LongestWaitMs: c.longestWaitMs,
-		MayBeCut:      c.mayBeCut,
 	}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
