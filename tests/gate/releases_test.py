@@ -1,5 +1,6 @@
 """Replays the schedules that the gate of earlier releases has stored."""
 
+import ast
 import hashlib
 import json
 import re
@@ -9,25 +10,25 @@ import pytest
 from support import releases
 
 
-def steps_of(gate, schedule):
+def steps_of(gate, schedule, code):
     """Replays the schedule, and returns its JSON report's steps."""
-    done = gate.call("replay", schedule, "--json=replay.json")
-    assert done.returncode == 0, done.stdout + done.stderr
+    gate.run(code, "replay", schedule, "--json=replay.json")
     return json.loads((gate.directory / "replay.json").read_text())["replay"]["timeline"]["steps"]
 
 
 @releases.each
-@pytest.mark.parametrize("name", ("gate", "gate-regression", "gate-with-scenario"))
-def test_each_step_of_a_stored_schedule_is_replayed(gate, release, name):
+@pytest.mark.parametrize("name, code", (
+    ("gate", 1), ("gate-regression", 0), ("gate-with-scenario", 0)))
+def test_each_step_of_a_stored_schedule_is_replayed(gate, release, name, code):
     schedule = release / f"{name}.schedule"
     count = int(re.search(r"step_count: (\d+)", schedule.read_text())[1])
-    assert len(steps_of(gate, schedule)) >= count
+    assert len(steps_of(gate, schedule, code)) >= count
 
 
 def test_a_stored_schedule_outlives_its_goals_and_its_property(gate):
     text = (releases.DIRECTORIES[0] / "gate-with-scenario.schedule").read_text()
     goals = ['reaches: "verdict adopt"', 'rules: "pause-a-suspended-proof"']
-    lines = goals + [json.loads(line) for line in re.findall(r"scenario_line: (.*)", text)]
+    lines = goals + [ast.literal_eval(line) for line in re.findall(r"scenario_line: (.*)", text)]
     text = text.replace("scenario_line:", "".join(
         f"scenario_line: {json.dumps(goal)}\n" for goal in goals) + "scenario_line:", 1)
     text = re.sub(r"[0-9a-f]{64}", hashlib.sha256("\n".join(lines).encode()).hexdigest(), text)
