@@ -186,6 +186,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().pauses_anywhere()) parts->runner.OfferPausesAnywhere();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
+  if (parts->scenario->world().recorded_refusals()) parts->runner.OfferRecordedRefusals();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   if (!options.search_only) {
     parts->sampler.emplace(sampled::Sampler::Options{
@@ -203,7 +204,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
           .resync = options.resync,
           .follow_replanning = options.follow_replanning,
           .probe = options.probe,
-          .compare_ends = options.design.name == current.name && !options.search_only,
+          .finds_lost_writes = options.design.name == current.name && !options.search_only,
           .comparer = options.search_only ? nullptr : &parts->comparer,
           .sampler = parts->sampler ? &*parts->sampler : nullptr,
           .memos = {&parts->caches->setup_passes, &parts->caches->passes}});

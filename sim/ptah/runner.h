@@ -39,6 +39,7 @@ struct Instructions {
   absl::string_view artifact_digest;
   absl::string_view policy_digest;
   absl::string_view expect_sequence;
+  absl::string_view expect_target;
   absl::string_view plan_content_digest;
   int64_t dispatch_not_after_ms = 0;
   int64_t execution_not_after_ms = 0;
@@ -107,6 +108,10 @@ Statement NextStatement(const RunView& view);
 
 // Returns true if the statement takes effect as soon as it has ended, without a later COMMIT.
 bool Commits(const Database& database, const Statement& statement);
+
+// Records that the operation writes to Truth::databases[`database`], also in the runs that it
+// overtakes there.
+void NoteWriter(World& world, int32_t database, const std::string& operation_id);
 
 // Executes one statement of the operation in Truth::databases[`database`].
 void Execute(World& world, int32_t database, const std::string& operation_id,

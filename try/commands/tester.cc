@@ -138,7 +138,6 @@ absl::StatusOr<std::unique_ptr<Trial>> Tester::Open(const config::Workload& work
   SearchOptions settings = SearchOptionsFor(workload.campaign);
   if (settings.shard.number == 1) settings.triggers = std::move(triggers);
   settings.pool.directory = installation->directory.name();
-  if (project_.workloads().size() > 1) settings.first_steps = &installation->first_steps;
   auto trial = std::make_unique<Trial>(workload, installation, std::move(settings));
   Session& session = trial->session;
   trial->reference.status =
@@ -216,8 +215,12 @@ std::string Tester::Save(const SearchView& search, const std::string& title) con
   const Output output(search.session);
   output.WarnOfFailedCalls(search.reference);
   if (options_.schedule_dir.empty()) return "";
-  const SavedReference saved = output.Save(options_.schedule_dir, search, title);
+  const SavedReference saved =
+      output.Save(options_.schedule_dir, search, title,
+                  options_.saves_log ? ReferenceLog::kSaved : ReferenceLog::kOmitted);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
+  if (!options_.saves_log && !search.reference.status.ok() && !saved.paths.empty())
+    base::Warn("`stopgap check` also saves the controller's log");
   return saved.page;
 }
 

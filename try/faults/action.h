@@ -61,15 +61,13 @@ struct FaultAction {
   // The action's runs in each round of the order. More turns go to the actions that have found more
   // of the bugs in docs/found.md. See try/search/order.h.
   uint32_t turns = 1;
-  // The action is over at the first convergence point after its trigger. If the state is then that
-  // of the reference run, the search can skip the remaining steps.
-  bool ends_at_convergence = false;
 
   // Traits for the oracles and for rules.
 
   // The controller's process ends, and a new run restarts it. Rules match the action as `crash`.
   bool stops_controller = false;
   // The built-in controllers work before the controller starts, so the controller may miss states.
+  // It starts in a new Pod.
   bool delays_start = false;
   // Reads may return the objects of Fault.snapshot. Schedules record which state that is.
   bool serves_old_state = false;

@@ -62,7 +62,6 @@ absl::Status Differs(const std::string& what) {
 }
 
 Shortcuts ShortcutsOf(const schedule::Recording& recording) {
-  if (recording.may_be_cut()) return Shortcuts::kCut;
   return recording.avoids_long_jumps() ? Shortcuts::kLearned : Shortcuts::kLongJumps;
 }
 
@@ -74,7 +73,8 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
                         .shortcuts = ShortcutsOf(run.recording()),
-                        .old_version = run.old_version()};
+                        .old_version = run.old_version(),
+                        .replaces_pod = run.recording().replaces_pod()};
   if (!ActionOf(request.fault).serves_old_state) return request;
   const size_t stale_writes = run.recording().stale_writes();
   if (before.empty() || stale_writes > before[0].record->writes.size())
@@ -109,8 +109,8 @@ void UseDescriptionsOf(const reports::CauseReport& finding, History& history) {
 schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
-  recording.set_may_be_cut(IsShortened(segment));
   recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
+  recording.set_replaces_pod(segment.request.replaces_pod);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; ActionOf(fault).serves_old_state) {
     const std::vector<std::string> states = StatesOf(first);
@@ -155,8 +155,10 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
   for (const schedule::Run& run : schedule.runs()) {
     ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));
     ASSIGN_OR_RETURN(Segment segment, Execute(request, pool));
-    if (const auto difference =
-            FirstDifferenceFrom(run.recording().trace(), snapshots.TraceOf(*segment.record))) {
+    std::vector<std::string> trace = snapshots.TraceOf(*segment.record);
+    if (run.recording().may_be_cut())
+      trace.resize(std::min(trace.size(), run.recording().trace().size() / kDigits));
+    if (const auto difference = FirstDifferenceFrom(run.recording().trace(), trace)) {
       return Differs(absl::StrCat(*difference, ", in run ", history.size() + 1));
     }
     if (run.has_crash()) {

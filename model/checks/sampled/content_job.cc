@@ -21,7 +21,9 @@ void CheckJobMetadata(const ResourceView& owner, const api::Configuration& manag
                       const api::Job& job, Fields& fields) {
   const api::ActiveOperation& claim = *owner.claim;
   const std::string type = absl::AsciiStrToLower(claim.type());
-  const std::string prefix = absl::StrCat("ptah-", type, "-", owner.meta->name(), "-");
+  // A hyphen and 16 digits follow, and the name must fit into a label.
+  const std::string prefix =
+      absl::StrCat("ptah-", type, "-", owner.meta->name()).substr(0, kLabelLengthMax - 17) + "-";
   const api::ObjectMeta& meta = job.metadata();
   fields.Pin("the prefix of a Job's name", meta.name().substr(0, meta.name().rfind('-') + 1),
              prefix);
@@ -77,6 +79,7 @@ void CheckEnvironment(const ResourceView& owner, const api::Container& executor,
   fields.Entry(values, api::kEnvDispatchNotAfter, number(claim.dispatch_not_after_ms()));
   fields.Entry(values, api::kEnvExecutionNotAfter, number(claim.execution_not_after_ms()));
   fields.Entry(values, api::kEnvTerminationGrace, number(claim.termination_grace_period_seconds()));
+  fields.Entry(values, api::kEnvExpectTarget, IsApply(claim) ? claim.target_identity_digest() : "");
   fields.Entry(values, "PTAH_TARGET_URL", claim.target().url_from().name());
   fields.Entry(values, "PTAH_DEV_URL", claim.observation_dev().url_from().name());
 }
@@ -105,6 +108,21 @@ void CheckVolumes(const api::PodSpec& pod, Fields& fields) {
       fields.Expect("the plan's items", items.size() == 1 && items[0].key() == "plan" &&
                                             items[0].path() == source.config_map().name());
     }
+  }
+}
+
+// The Pod Security level `restricted`, with a user that does not depend on the image.
+void CheckSecurity(const api::PodSpec& pod, Fields& fields) {
+  const api::PodSecurityContext& shared = pod.security_context();
+  fields.Expect("runAsNonRoot",
+                shared.run_as_non_root() && shared.run_as_user() > 0 && shared.run_as_group() > 0);
+  fields.Expect("seccompProfile", shared.seccomp_profile().type() == "RuntimeDefault");
+  for (const api::Container* container : {&pod.init_containers(0), &pod.containers(0)}) {
+    const api::SecurityContext& own = container->security_context();
+    fields.Expect("allowPrivilegeEscalation",
+                  own.has_allow_privilege_escalation() && !own.allow_privilege_escalation());
+    const auto& dropped = own.capabilities().drop();
+    fields.Expect("capabilities", dropped.size() == 1 && dropped[0] == "ALL");
   }
 }
 
@@ -143,6 +161,8 @@ void CheckNewJob(const CheckContext& context, const api::Job& job, Fields& field
   api::CanonicalizeQuantities(resources.mutable_requests());
   api::CanonicalizeQuantities(resources.mutable_limits());
   fields.CopiedByName(executor.resources(), resources);
+  fields.CopiedByName(pod.init_containers(0).resources(), resources);
+  CheckSecurity(pod, fields);
   CheckEnvironment(owner, executor, fields);
   CheckVolumes(pod, fields);
 }

@@ -7,6 +7,8 @@ namespace try_ {
 namespace {
 
 std::string DescribeEviction(const Fault& fault) {
+  if (!fault.container().empty())
+    return "Pod $pod $stage is evicted during its init container $container";
   if (fault.trigger().moment() == Trigger::BEFORE_STEP)
     return "Pod $pod $stage is evicted while it runs";
   if (fault.trigger().moment() != Trigger::START) return "Pod $pod is evicted after $write";
@@ -25,7 +27,6 @@ const FaultAction kEvictedPod = {
     .why_unplanned = kNoPodRuns,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,
-    .ends_at_convergence = true,
     .fails_cluster = true,
     .stops_pod = true,
 };

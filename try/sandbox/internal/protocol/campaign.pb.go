@@ -202,8 +202,8 @@ type Campaign struct {
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// Follow each run to the end of the workload and through its idle polls, as `thorough` does. By
-	// default, most end once they have reached the state of the reference run.
+	// Follow each run through its idle polls and dump PostgreSQL after each commit, as `thorough`
+	// does. By default, the clock skips silent timers, and the results of repeated SQL are predicted.
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The faults to inject, such as `crash`, or their families: `restarts`, `api`, `watches`,
 	// `leaders`, `pods`, `nodes`, `concurrency`, `default` or `all`. `no-NAME` excludes a fault or a
@@ -1847,6 +1847,9 @@ type Match struct {
 	// The same for the object's owner. A Deployment counts as the owner of its Pods.
 	Owner []string `protobuf:"bytes,3,rep,name=owner" json:"owner,omitempty"`
 	// Patterns for paths, which include the fields within them: `'status.nodes[*].uptime'`.
+	//
+	// `'Job shop/a: spec'` is a path in one object, and `'Job shop/a:'` is that object as a whole,
+	// as in the check `missing`.
 	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
 	// Patterns for the value that was found, or for the text of an error.
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
