@@ -68,6 +68,13 @@ std::vector<StoredCluster> StoredClusters() {
   return all;
 }
 
+api::FramePayload FrameIn(const std::string& log) {
+  const std::vector<std::string> lines = absl::StrSplit(log, '\n');
+  api::FramePayload frame;
+  EXPECT_EQ(api::FromJson(lines.at(1), &frame), absl::OkStatus());
+  return frame;
+}
+
 // Replaces the objects of a fixture.
 void Restore(const StoredCluster& cluster, MemoryEnv& env) {
   constexpr int kDrawnMax = 100;  // New UIDs and random numbers must differ from the stored ones.
@@ -87,18 +94,30 @@ void Restore(const StoredCluster& cluster, MemoryEnv& env) {
   env.wall_ms = cluster.wall_ms;
 }
 
-void ExpectToGoOn(const StoredCluster& cluster, auto& fixture, MemoryEnv& env) {
-  constexpr int kPassesMax = 10;
-  Restore(cluster, env);
-  const std::string epoch = fixture.status().execution_binding().epoch();
-  const std::string job = fixture.status().active_operation().job_name();
-  EXPECT_EQ(fixture.Pass().status, absl::OkStatus());
-  if (cluster.next_phase != "-") {
-    const auto has_job = [&] { return fixture.status().active_operation().job_name() == job; };
-    for (int pass = 0; pass < kPassesMax && has_job(); ++pass) fixture.Pass();
-    EXPECT_EQ(fixture.status().phase(), cluster.next_phase);
+// Restores each cluster in a fixture of its family, and calls `test(cluster, fixture, env)`.
+void ForEachCluster(const auto& test) {
+  for (const StoredCluster& cluster : StoredClusters()) {
+    SCOPED_TRACE(cluster.title);
+    if (cluster.IsOfSchema()) {
+      SchemaFixture fixture;
+      Restore(cluster, fixture.env);
+      test(cluster, fixture, fixture.env);
+    } else {
+      MigrationFixture fixture("Always");
+      Restore(cluster, fixture.store);
+      test(cluster, fixture, fixture.store);
+    }
   }
-  EXPECT_EQ(fixture.status().execution_binding().epoch(), epoch);
+}
+
+// Runs passes until the claim has no longer its present Job.
+void EndTheClaim(auto& fixture) {
+  constexpr int kPassesMax = 10;
+  const std::string job = fixture.status().active_operation().job_name();
+  for (int pass = 0; fixture.status().active_operation().job_name() == job; ++pass) {
+    ASSERT_LT(pass, kPassesMax);
+    EXPECT_EQ(fixture.Pass().status, absl::OkStatus());
+  }
 }
 
 TEST(ReleasesTest, EachStoredObjectIsReadWhole) {
@@ -113,26 +132,49 @@ TEST(ReleasesTest, EachStoredObjectIsReadWhole) {
 
 TEST(ReleasesTest, EachStoredFrameKeepsItsDigest) {
   for (const StoredCluster& cluster : StoredClusters()) {
-    for (const auto& [pod, log] : cluster.logs) {
-      const std::vector<std::string> lines = absl::StrSplit(log, '\n');
-      api::FramePayload frame;
-      ASSERT_EQ(api::FromJson(lines.at(1), &frame), absl::OkStatus()) << cluster.title;
-      ASSERT_EQ(api::RenderFrame(frame), log) << cluster.title;
-    }
+    SCOPED_TRACE(cluster.title);
+    for (const auto& [pod, log] : cluster.logs) ASSERT_EQ(api::RenderFrame(FrameIn(log)), log);
   }
 }
 
 TEST(ReleasesTest, EachStoredResourceGoesOnInItsEpoch) {
-  for (const StoredCluster& cluster : StoredClusters()) {
-    SCOPED_TRACE(cluster.title);
-    if (cluster.IsOfSchema()) {
-      SchemaFixture fixture;
-      ExpectToGoOn(cluster, fixture, fixture.env);
+  ForEachCluster([](const StoredCluster& cluster, auto& fixture, const MemoryEnv& env) {
+    const std::string epoch = fixture.status().execution_binding().epoch();
+    const size_t jobs = env.List(api::Kind::kJob, "").size();
+    if (cluster.next_phase == "-") {
+      EXPECT_EQ(fixture.Pass().status, absl::OkStatus());
     } else {
-      MigrationFixture fixture("Always");
-      ExpectToGoOn(cluster, fixture, fixture.store);
+      EndTheClaim(fixture);
+      EXPECT_EQ(env.List(api::Kind::kJob, "").size(), jobs);
     }
-  }
+    EXPECT_EQ(fixture.status().execution_binding().epoch(), epoch);
+  });
+}
+
+// A controller rejects a Job that it would now build otherwise, and does not read its frame. These
+// let it read the stored frame all the same.
+void ReadStoredFrame(const StoredCluster&, MigrationFixture& fixture) {
+  fixture.design.policy.matches_supervised_job = false;
+  EndTheClaim(fixture);
+}
+
+void ReadStoredFrame(const StoredCluster& cluster, SchemaFixture& fixture) {
+  const api::ActiveOperation claim = fixture.status().active_operation();
+  const api::FramePayload stored = FrameIn(cluster.logs.at(claim.job_name() + "-0"));
+  fixture.report = [stored](api::FramePayload& of_the_retry) {
+    const std::string id = of_the_retry.operation_id();
+    of_the_retry = stored;
+    of_the_retry.set_operation_id(id);
+  };
+  EXPECT_TRUE(fixture.RunUntil([&] { return !fixture.HasClaim(claim.type().c_str()); }));
+}
+
+TEST(ReleasesTest, EachStoredFrameMeansWhatItDid) {
+  ForEachCluster([](const StoredCluster& cluster, auto& fixture, const MemoryEnv&) {
+    if (cluster.next_phase == "-") return;
+    ReadStoredFrame(cluster, fixture);
+    EXPECT_EQ(fixture.status().phase(), cluster.next_phase);
+  });
 }
 
 TEST(ReleasesTest, AFailedApplyIsNeitherForgottenNorRepeated) {
