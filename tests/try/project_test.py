@@ -56,6 +56,7 @@ spec:
       serviceAccountName: operator
       containers: [{name: manager, image: operator, command: [/manager], args: ARGS}]
 """
+BUNDLE = CRD + "---\n" + OPERATOR.replace("/manager", CONTROLLERS).replace("ARGS", "[random-name]")
 KUBEBUILDER = {
     "go.mod": "module example.dev/operator",
     "cmd/main.go": MAIN,
@@ -1044,6 +1045,80 @@ class TestVerifiedInit:
             [real.program, "check", "--verbose"], cwd=real.root, env=real.environment, text=True,
             check=False, capture_output=True)
         assert re.search("delete Task backup", run.stdout), run.stderr
+
+
+class TestBundlesOfInit:
+    def test_tries_each_bundle_until_the_sample_works(self, real):
+        read_only = BUNDLE.replace('verbs: ["*"]', "verbs: [get, list, watch]")
+        exits = {f"{name}.yaml": BUNDLE.replace("random-name", name) for name in "bc"}
+        real.write({"a.yaml": read_only, "aa.yaml": read_only, **exits, "last.yaml": BUNDLE,
+                    "examples/task.yaml": TASK})
+        assert "aa.yaml" not in real.stopgap(0, "init", "--", CONTROLLERS)
+        assert yaml.safe_load(real.read())["install"] == {"manifests": ["last.yaml"]}
+        assert real.read().count("# Dropped the bundle") == 3
+
+    def test_keeps_the_bundle_that_gets_furthest(self, real):
+        real.write({"a.yaml": BUNDLE.replace("random-name", "a"),
+                    "b.yaml": BUNDLE.replace('verbs: ["*"]', "verbs: [get, list, watch]"),
+                    "c.yaml": BUNDLE.replace("random-name", "c"), "examples/task.yaml": TASK})
+        assert "keeping the bundle b.yaml" in real.stopgap(3, "init", "--", CONTROLLERS)
+        assert yaml.safe_load(real.read())["install"] == {"manifests": ["b.yaml"]}
+
+    def test_a_chart_that_refuses_the_default_namespace_gets_another(self, project):
+        check = '{{ if eq .Release.Namespace "default" }}{{ fail "not here" }}{{ end }}'
+        config, _ = project.init({**CHART, "chart/templates/check.yaml": check}, "--", "manager")
+        assert (config["install"], config["namespace"]) == ({"helm": "chart"}, "operator-system")
+
+    def test_a_directory_is_installed_without_its_samples(self, real):
+        roles, _, deployment = BUNDLE.rpartition("---\n")
+        real.write({"deploy/roles.yaml": roles, "deploy/operator.yaml": deployment,
+                    "deploy/task.yaml": TASK, "deploy/other.yaml": TASK.replace("backup", "other")})
+        assert "created Job (1)" in real.stopgap(0, "init", "deploy/task.yaml", "--", CONTROLLERS)
+        assert yaml.safe_load(real.read())["install"] == {
+            "manifests": ["deploy"], "skip": ["Task/other", "Task/backup"]}
+
+    def test_a_kustomization_is_installed_without_its_copy_of_the_sample(self, project):
+        config, _ = project.init({
+            **KUBEBUILDER, "config/samples/kustomization.yaml": "resources: [task.yaml]",
+            "config/default/kustomization.yaml":
+                "{namePrefix: task-, resources: [../crd, ../samples, operator.yaml]}"})
+        assert config["install"] == {"kustomize": "config/default", "skip": ["Task/task-backup"]}
+
+
+class TestNodesOfInit:
+    def init_selecting(self, project, spec, *more):
+        """Returns the labels of the Nodes that `init` adds for a sample, and its output."""
+        project.write({"all.yaml": BUNDLE, "task.yaml": TASK.replace("{command: save}", spec)})
+        config, output = project.init({}, "task.yaml", *more, "--", "manager")
+        added = [path for path in config["workloads"]["task"]["apply"] if "stopgap-nodes" in path]
+        return [node["metadata"]["labels"]
+                for path in added for node in yaml.safe_load_all(project.read(path))], output
+
+    @pytest.mark.parametrize("spec, labels", (
+        ("{nodeSelector: {matchLabels: {a.dev/worker: ''}}}", {"a.dev/worker": ""}),
+        ("{nodeSelector: {gpu: 'true'}}", {"gpu": "true"}),
+        ("{pools: [{nodeSelectors: [{matchExpressions: [{key: a, operator: In, values: ['1', '2']},"
+         " {key: b, operator: Exists}, {key: c, operator: DoesNotExist}]}]}]}",
+         {"a": "1", "b": "true"})), ids=("labels", "map", "expressions"))
+    def test_a_sample_gets_the_node_that_it_selects(self, project, spec, labels):
+        nodes, output = self.init_selecting(project, spec)
+        assert "no Node matches the field spec." in output
+        assert [labels.items() <= node.items() for node in nodes] == [False, False, True]
+
+    @pytest.mark.parametrize("spec", (
+        "{nodeSelector: {}}", "{nodeSelector: {kubernetes.io/os: linux}}",
+        "{template: {containers: [], nodeSelector: {disk: ssd}}}"), ids=("all", "usual", "pod"))
+    def test_a_sample_that_lacks_no_node_gets_none(self, project, spec):
+        nodes, output = self.init_selecting(project, spec)
+        assert not nodes and "no Node matches" not in output
+
+    def test_the_users_nodes_count_and_are_never_replaced(self, project):
+        node = "{apiVersion: v1, kind: Node, metadata: {name: own, labels: {pool: a}}}"
+        project.write({"stopgap-nodes.yaml": node, "own.yaml": node})
+        assert not self.init_selecting(project, "{nodeSelector: {pool: a}}", "own.yaml")[0]
+        nodes, _ = self.init_selecting(project, "{nodeSelector: {pool: b}}", "own.yaml")
+        assert [one["pool"] for one in nodes] == ["b"]
+        assert project.read("stopgap-nodes.yaml") == node
 
 
 @pytest.mark.nightly(stage="try")

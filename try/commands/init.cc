@@ -1,9 +1,11 @@
 #include "try/commands/init.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
-#include <optional>
+#include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -22,6 +24,7 @@
 #include "try/commands/question.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
+#include "try/init/nodes.h"
 #include "try/init/program.h"
 #include "try/init/samples.h"
 #include "try/results/diagnosis.h"
@@ -37,8 +40,6 @@ using config::Sample;
 using config::Survey;
 using config::Words;
 using config::YamlScalar;
-
-constexpr size_t kBundlesMax = 3;
 
 // A program or a sample that the user can choose.
 struct Choice {
@@ -166,6 +167,7 @@ std::string InstallText(const Survey& survey) {
     const std::string source = YamlScalar(survey.source);
     absl::StrAppend(&text, "install:\n  ", survey.tool, ": ",
                     survey.tool == "manifests" ? "[" + source + "]" : source, "\n");
+    if (!survey.skip.empty()) absl::StrAppend(&text, "  skip: ", FlowList(survey.skip), "\n");
   }
   if (!survey.name_space.empty() && survey.name_space != "default")
     absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
@@ -188,6 +190,8 @@ struct Attempt {
   config::Supplement supplement = {};          // Files that may have what it lacks.
 
   bool Works() const { return problem.empty() && unproven.empty(); }
+  // A greater value has got further.
+  auto Progress() const { return std::tuple(Works(), problem.empty(), has_started); }
 };
 
 // What an attempt runs.
@@ -399,32 +403,86 @@ bool Build(const Program& program) {
   return config::RunShell(program.build);
 }
 
-// If the controller does not even start, the bundle may be left over from scaffolding, so it tries
-// others. If none can be installed, it tries the CRDs alone. If all fail, it keeps the first.
+Survey NextSurvey(config::Surveyor& surveyor) {
+  Survey survey = surveyor.Next();
+  for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
+  return survey;
+}
+
+// Returns the setup of the user's samples with one bundle.
+absl::StatusOr<Setup> SetupOf(const Survey& found, const config::Repository& files,
+                              const Words& samples) {
+  ASSIGN_OR_RETURN(const Sample named, config::ReadSample(samples, files, found));
+  Setup setup = {config::WithoutSamples(found, named, files), samples};
+  ASSIGN_OR_RETURN(setup.sample, config::ReadSample(samples, files, setup.survey));
+  return setup;
+}
+
+// Returns the name of a file with `text`. It replaces no other, which the user may have edited.
+absl::StatusOr<std::string> WriteNodes(const std::string& text) {
+  for (int number = 1;; ++number) {
+    const std::string path =
+        absl::StrCat("stopgap-nodes", number == 1 ? "" : absl::StrCat("-", number), ".yaml");
+    if (std::error_code error; !std::filesystem::exists(path, error))
+      RETURN_IF_ERROR(base::WriteFile(path, text));
+    ASSIGN_OR_RETURN(const std::string stored, base::ReadFile(path));
+    if (stored == text) return path;
+  }
+}
+
+// Returns `options` with a further sample file if the samples select Nodes that they lack.
+absl::StatusOr<InitOptions> WithNodes(InitOptions options, const config::Repository& files,
+                                      const Survey& survey) {
+  ASSIGN_OR_RETURN(const Setup setup, SetupOf(survey, files, options.samples));
+  ASSIGN_OR_RETURN(const std::vector<config::Yaml> objects, config::ObjectsOf(setup.sample));
+  const config::NodeOffer offer = config::OfferNodes(objects);
+  for (const std::string& selector : offer.unmatched)
+    base::Warn(absl::StrCat("no Node matches ", selector));
+  if (offer.text.empty()) return options;
+  ASSIGN_OR_RETURN(options.samples.emplace_back(), WriteNodes(offer.text));
+  base::Warn(absl::StrCat("wrote ", options.samples.back(), ", which has a Node that does"));
+  return options;
+}
+
+// The best attempt with one bundle.
+struct BundleAttempt {
+  Program program;
+  Setup setup;
+  Attempt attempt = {};
+};
+
+// Returns a comment for each bundle but the one that is kept.
+std::string DroppedBundlesOf(const std::vector<BundleAttempt>& all, const BundleAttempt& kept) {
+  std::string text;
+  for (const BundleAttempt& one : all) {
+    if (&one == &kept || one.setup.survey.tool.empty()) continue;
+    const std::string& problem = one.attempt.problem;
+    absl::StrAppend(&text, "# Dropped the bundle ", CommentText(one.setup.survey.source), ": ",
+                    CommentText(problem.empty() ? reports::kNoEvidence : problem), "\n");
+  }
+  return text;
+}
+
+// A bundle may be left over from scaffolding, so it tries each until the sample works. If none can
+// be installed, it tries the CRDs alone. It keeps the first of those that have got furthest.
 absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey survey,
-                                     const std::string& scratch, const InitOptions& options) {
-  std::optional<ProjectFile> first;
-  std::string dropped;  // Comments.
+                                     config::Surveyor& surveyor, const InitOptions& options) {
+  std::vector<BundleAttempt> all;
   bool has_installed_one = false;
-  for (size_t tried = 1;; ++tried) {
-    ASSIGN_OR_RETURN(const Sample sample, config::ReadSample(options.samples, files, survey));
-    const Program program = config::ProgramFor(options.command, files, survey.container);
-    if (options.no_check) return FileOf(program, survey, sample, {});
-    if (tried == 1 && !Build(program))
-      return FileOf(program, survey, sample, {.problem = "the build failed"});
+  while (true) {
+    ASSIGN_OR_RETURN(Setup setup, SetupOf(survey, files, options.samples));
+    BundleAttempt& next = all.emplace_back(BundleAttempt{
+        config::ProgramFor(options.command, files, survey.container), std::move(setup)});
+    if (options.no_check) break;
+    if (all.size() == 1 && !Build(next.program)) {
+      next.attempt.problem = "the build failed";
+      break;
+    }
     const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-    Setup setup = {survey, options.samples, sample};
-    const Attempt attempt = BestAttempt(program, files, options, setup);
-    ASSIGN_OR_RETURN(ProjectFile file, FileOf(program, setup.survey, setup.sample, attempt));
-    file.text += dropped;
-    if (!first) first = file;
-    if (attempt.has_started) return file;
-    if (survey.tool.empty() || *interrupted != 0) break;
-    absl::StrAppend(&dropped, "# Dropped the bundle ", survey.source, ": ",
-                    CommentText(attempt.problem), "\n");
-    has_installed_one |= attempt.has_opened;
-    survey = config::SurveyRepository(files, scratch,
-                                      /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
+    next.attempt = BestAttempt(next.program, files, options, next.setup);
+    if (next.attempt.Works() || survey.tool.empty() || *interrupted != 0) break;
+    has_installed_one |= next.attempt.has_opened || next.attempt.has_started;
+    survey = NextSurvey(surveyor);
     if (!survey.tool.empty()) {
       base::Warn("trying the bundle " + survey.source);
     } else if (!has_installed_one && !survey.crds.empty()) {
@@ -433,7 +491,13 @@ absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey sur
       break;
     }
   }
-  return *first;
+  const BundleAttempt& best = *std::ranges::max_element(
+      all, {}, [](const BundleAttempt& one) { return one.attempt.Progress(); });
+  if (&best != &all.back()) base::Warn("keeping the bundle " + best.setup.survey.source);
+  ASSIGN_OR_RETURN(ProjectFile file,
+                   FileOf(best.program, best.setup.survey, best.setup.sample, best.attempt));
+  file.text += DroppedBundlesOf(all, best);
+  return file;
 }
 
 std::string NextStepAfter(const ProjectFile& file) {
@@ -466,14 +530,15 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   if (scratch.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
   const config::Repository files = config::ReadRepository();
-  const Survey survey = config::SurveyRepository(files, scratch.name(), /*skipped=*/0);
-  for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
+  config::Surveyor surveyor(files, scratch.name());
+  const Survey survey = NextSurvey(surveyor);
   if (survey.tool.empty() && survey.crds.empty()) {
     return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
                             "operator's repository, after generating its manifests");
   }
-  ASSIGN_OR_RETURN(const InitOptions chosen, WithChoices(options, files, survey));
-  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, scratch.name(), chosen));
+  ASSIGN_OR_RETURN(InitOptions chosen, WithChoices(options, files, survey));
+  ASSIGN_OR_RETURN(chosen, WithNodes(chosen, files, survey));
+  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, surveyor, chosen));
   RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());
   RETURN_IF_ERROR(base::WriteFile(kDefaultFile, file.text));
   std::printf("%s\nWrote %s. %s\n", file.text.c_str(), kDefaultFile, NextStepAfter(file).c_str());

@@ -383,6 +383,39 @@ absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const R
   return sample;
 }
 
+Survey WithoutSamples(Survey survey, const Sample& sample, const Repository& files) {
+  const auto title_of = [](const Yaml& object) {
+    return absl::StrCat(TextAt(object, {"kind"}), "/", TextAt(object, {"metadata", "name"}));
+  };
+  std::set<std::string> titles = {title_of(sample.object)};
+  for (const auto& [path, text] : files) {
+    const bool is_example = path.starts_with(survey.source + "/") && IsSamplePath(path);
+    if (path != sample.file && !is_example) continue;
+    for (const Yaml& object : ObjectsIn(text)) titles.insert(title_of(object));
+  }
+  const std::string spec = CompactJson(At(sample.object, {"spec"}));
+  std::erase_if(survey.objects, [&](const Yaml& object) {
+    const bool is_needed = absl::StrContains(spec, CompactJson(At(object, {"metadata", "name"})));
+    const bool is_alike = TextAt(object, {"kind"}) == sample.kind() && !is_needed;
+    const std::string title = title_of(object);
+    if (!IsCustomResource(object) || !(is_alike || titles.contains(title))) return false;
+    if (!absl::c_linear_search(survey.skip, title)) survey.skip.push_back(title);
+    return true;
+  });
+  return survey;
+}
+
+absl::StatusOr<std::vector<Yaml>> ObjectsOf(const Sample& sample) {
+  std::vector<std::string> paths = sample.needs;
+  paths.push_back(sample.file);
+  std::vector<Yaml> objects;
+  for (const std::string& path : paths) {
+    ASSIGN_OR_RETURN(const std::string text, base::ReadFile(path));
+    absl::c_move(ObjectsIn(text), std::back_inserter(objects));
+  }
+  return objects;
+}
+
 Supplement FindSupplement(const std::vector<std::string>& complaints, const Sample& sample,
                           const Repository& files, const Survey& survey) {
   std::vector<std::string> lines, rejected;

@@ -32,6 +32,14 @@ std::vector<Sample> FindSamples(const Repository& files, const Survey& survey,
 absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const Repository& files,
                                   const Survey& survey);
 
+// Returns `survey` without the samples in its bundle, which it skips instead. Those are the custom
+// resources of `sample`'s file, of its kind unless it names them, and of the bundle's example
+// files.
+Survey WithoutSamples(Survey survey, const Sample& sample, const Repository& files);
+
+// Returns the objects of the files that the sample's workload applies. Errors: as ReadSample.
+absl::StatusOr<std::vector<Yaml>> ObjectsOf(const Sample& sample);
+
 // The files of a repository that may have what a run lacks.
 struct Supplement {
   std::vector<std::string> crds = {}, objects = {};

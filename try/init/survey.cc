@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -77,7 +78,8 @@ std::set<BundleCandidate> BundleCandidates(const Repository& files) {
 absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
                                                   const std::string& source,
                                                   const Repository& files,
-                                                  const std::string& scratch) {
+                                                  const std::string& scratch,
+                                                  const std::string& name_space) {
   std::vector<Yaml> objects;
   if (tool == "manifests") {
     for (const auto& [path, text] : files) {
@@ -87,6 +89,7 @@ absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
     return objects;
   }
   File file;
+  if (!name_space.empty()) file.campaign.set_namespace_(name_space);
   Install& install = *file.campaign.mutable_install();
   if (tool == "helm") {
     install.set_helm(source);
@@ -199,33 +202,6 @@ Yaml ContainerOf(const Yaml& deployment) {
   return found;
 }
 
-// Returns the objects of the bundle that it finds.
-std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch, size_t skipped,
-                             Survey& survey) {
-  for (const auto& [rank, length, tool, source] : BundleCandidates(files)) {
-    const absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files, scratch);
-    if (!objects.ok()) {
-      survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));
-      continue;
-    }
-    std::vector<Yaml> deployments = OfKind(*objects, "Deployment");
-    if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
-    const bool has_bindings =
-        !OfKind(*objects, "ClusterRoleBinding").empty() || !OfKind(*objects, "RoleBinding").empty();
-    if (deployments.empty() || !has_bindings) continue;
-    if (skipped-- > 0) continue;
-    absl::c_stable_sort(deployments, [&](const Yaml& a, const Yaml& b) {
-      return RankOfDeployment(a, *objects) < RankOfDeployment(b, *objects);
-    });
-    survey.tool = tool;
-    survey.source = source;
-    survey.name_space = RequiredNamespace(deployments[0], *objects);
-    survey.deployments = std::move(deployments);
-    return *objects;
-  }
-  return {};
-}
-
 // Returns the CRDs of the directory that has the most.
 std::vector<Yaml> FindCrds(const Repository& files, Survey& survey) {
   std::map<std::string, std::vector<Yaml>> by_directory;
@@ -250,11 +226,49 @@ std::vector<Yaml> FindCrds(const Repository& files, Survey& survey) {
 
 }  // namespace
 
-Survey SurveyRepository(const Repository& files, const std::string& scratch, size_t skipped) {
+Surveyor::Surveyor(const Repository& files, std::string scratch)
+    : files_(files), scratch_(std::move(scratch)) {
+  for (const BundleCandidate& one : BundleCandidates(files))
+    sources_.push_back({one.tool, one.source});
+}
+
+void Surveyor::FindBundle(Survey& survey) {
+  while (!sources_.empty()) {
+    const auto [tool, source] = sources_.front();
+    sources_.pop_front();
+    std::string name_space;
+    absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files_, scratch_, "");
+    if (!objects.ok() && tool == "helm") {  // A chart may refuse the namespace "default".
+      name_space = "operator-system";
+      objects = RenderCandidate(tool, source, files_, scratch_, name_space);
+    }
+    if (!objects.ok()) {
+      survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));
+      continue;
+    }
+    std::vector<Yaml> deployments = OfKind(*objects, "Deployment");
+    if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
+    const bool has_bindings =
+        !OfKind(*objects, "ClusterRoleBinding").empty() || !OfKind(*objects, "RoleBinding").empty();
+    if (deployments.empty() || !has_bindings || absl::c_linear_search(earlier_, *objects)) continue;
+    absl::c_stable_sort(deployments, [&](const Yaml& a, const Yaml& b) {
+      return RankOfDeployment(a, *objects) < RankOfDeployment(b, *objects);
+    });
+    survey.tool = tool;
+    survey.source = source;
+    survey.name_space =
+        name_space.empty() ? RequiredNamespace(deployments[0], *objects) : name_space;
+    survey.deployments = std::move(deployments);
+    survey.objects = earlier_.emplace_back(*std::move(objects));
+    return;
+  }
+}
+
+Survey Surveyor::Next() {
   Survey survey;
-  survey.objects = FindBundle(files, scratch, skipped, survey);
+  FindBundle(survey);
   survey.definitions = OfKind(survey.objects, "CustomResourceDefinition");
-  if (survey.definitions.empty()) survey.definitions = FindCrds(files, survey);
+  if (survey.definitions.empty()) survey.definitions = FindCrds(files_, survey);
   if (!survey.deployments.empty()) survey.container = ContainerOf(survey.deployments[0]);
   return survey;
 }

@@ -4,6 +4,7 @@
 #ifndef TRY_INIT_SURVEY_H_
 #define TRY_INIT_SURVEY_H_
 
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace try_::config {
 
 struct Survey {
   std::string tool, source;       // The key and value of `install`; empty if there is no bundle.
+  std::vector<std::string> skip;  // The value of `install.skip`.
   std::vector<Yaml> deployments;  // Of the bundle, the likeliest controller first.
   std::string name_space;         // The one that the bundle requires for its objects or samples.
   std::string crds;               // A directory, if the bundle has no CRDs.
@@ -23,9 +25,28 @@ struct Survey {
   std::vector<std::string> rejected;   // "SOURCE: REASON" for the bundles that do not render.
 };
 
-// Renders candidate bundles into the directory `scratch` until one has a Deployment and RBAC rules.
-// It passes over the first `skipped` of those.
-Survey SurveyRepository(const Repository& files, const std::string& scratch, size_t skipped);
+// Finds the ways to install the operator, the likeliest first.
+class Surveyor {
+ public:
+  // It renders into the directory `scratch`. `files` must outlive it.
+  Surveyor(const Repository& files, std::string scratch);
+
+  // Returns the next bundle that has a Deployment and RBAC rules, and differs from the earlier
+  // ones. After the last, the result has only the CRDs.
+  Survey Next();
+
+ private:
+  struct Source {
+    std::string tool, path;
+  };
+
+  void FindBundle(Survey& survey);
+
+  const Repository& files_;
+  const std::string scratch_;
+  std::deque<Source> sources_;
+  std::vector<std::vector<Yaml>> earlier_;
+};
 
 }  // namespace try_::config
 
