@@ -203,7 +203,7 @@ spec: {replicas: 0, template: {spec: {serviceAccountName: gone}}}`,
 apiVersion: v1
 kind: Pod
 metadata: {uid: p}
-spec: {volumes: [{secret: {secretName: s}}]}
+spec: {volumes: [{name: v, secret: {secretName: s}}], containers: [{volumeMounts: [{name: v}]}]}
 status: {phase: Pending}`,
 			want: `objects {
 				uid: "p" kind: "Pod"
