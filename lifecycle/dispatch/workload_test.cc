@@ -2,9 +2,11 @@
 
 #include <string>
 
+#include "base/files.h"
 #include "gtest/gtest.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
@@ -160,6 +162,17 @@ TEST(WorkloadTest, NoTextAndNoDigestDependsOnTheTimeOfDay) {
   EXPECT_EQ(TemplateDigestOf(a, early.claim()), TemplateDigestOf(b, late.claim()));
   EXPECT_EQ(api::Encoder().MessageWithoutTimes(a).bytes(),
             api::Encoder().MessageWithoutTimes(b).bytes());
+}
+
+// A claim that a released manager has stored has this digest of its Job's template.
+TEST(WorkloadTest, TheDigestOfAStoredTemplateNeverChanges) {
+  const absl::StatusOr<std::string> text =
+      base::ReadFile("lifecycle/dispatch/released_template.json");
+  ASSERT_TRUE(text.ok()) << text.status();
+  api::PodTemplateSpec stored;
+  ASSERT_TRUE(api::FromObjectJson(*text, &stored).ok());
+  EXPECT_EQ(rules::TemplateDigest(stored, /*started_at_ms=*/1'000'000'000),
+            "sha256:6a47583a882e72ee5ec451148f8357d5c28b2f6486403008e6cec0dcacb071d9");
 }
 
 TEST(WorkloadTest, RelativeDeadlineAffectsTemplateDigest) {

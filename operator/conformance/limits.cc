@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/runner_contract.h"
 #include "model/scenarios/scenario.pb.h"
 #include "operator/conformance/database.h"
@@ -119,6 +120,11 @@ std::string LimitOf(const model::PassRecord& record) {
   if (record.trace.read_failed || (record.trace.faulted && !has_write_fault)) {
     return "reads cannot be made to fail";
   }
+  const auto is_not_sent = [](const model::SentWrite& sent) {
+    const auto error = lifecycle::api::ApiErrorOf(sent.response.status);
+    return error && error->code == 0;
+  };
+  if (std::ranges::any_of(record.writes, is_not_sent)) return "a connection cannot be refused";
   return record.end.in_flight.empty() ? "" : "a write cannot stay in flight";
 }
 
