@@ -20,11 +20,13 @@
 #include "lifecycle/schema/deletion.h"
 #include "lifecycle/schema/discard.h"
 #include "lifecycle/schema/gates.h"
+#include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/pass.h"
 #include "lifecycle/schema/plan_object.h"
 #include "lifecycle/schema/proof.h"
 #include "lifecycle/schema/rotation.h"
 #include "lifecycle/schema/suspension.h"
+#include "lifecycle/schema/upgrade.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -42,6 +44,9 @@ PassResult VerifySource(Pass& pass) {
 PassResult ContinueByPhase(Pass& pass) {
   pass.client().Journal("claim-by-phase");
   const std::string& phase = pass.status().phase();
+  const bool waits =
+      phase == api::phase::kBlocked || phase == api::phase::kInSync || phase == api::phase::kFailed;
+  if (!waits && !HasSourceOfSpec(pass.schema())) return ClaimResolve(pass);
   if (phase == api::phase::kVerifying) return VerifySource(pass);
   if (phase == api::phase::kObserving || phase == api::phase::kVerifyingConvergence) {
     return ClaimObserve(pass);
@@ -51,8 +56,6 @@ PassResult ContinueByPhase(Pass& pass) {
     // A valid approval takes priority over a refresh that is due.
     return RefreshDue(pass) && !ApprovalIsRequired(pass) ? ClaimResolve(pass) : DecideOnPlan(pass);
   }
-  const bool waits =
-      phase == api::phase::kBlocked || phase == api::phase::kInSync || phase == api::phase::kFailed;
   if (waits && pass.status().next_reconciliation_time_ms() > pass.NowMs()) {
     return WaitForRefresh(pass);
   }
@@ -103,6 +106,7 @@ dispatch::StepResult PassGates(Pass& pass) {
 
 // Runs the steps of a pass in priority order. Every read of the schema applies refuse-newer-state.
 PassResult RunPass(Pass& pass) {
+  RETURN_IF_ERROR(UpgradeStatus(pass));
   if (pass.status().has_pending_lock_release()) {
     pass.client().Journal("release-what-is-owed-first");
     return NowOr(pass.PerformRelease());

@@ -114,6 +114,20 @@ sim::Handle StoredAt(const sim::World& world, const api::Key& key) {
 
 }  // namespace
 
+absl::string_view VerbName(api::Verb verb) {
+  switch (verb) {
+    case api::Verb::kCreate:
+      return "create";
+    case api::Verb::kUpdate:
+      return "update";
+    case api::Verb::kPatch:
+      return "patch";
+    case api::Verb::kDelete:
+      return "delete";
+  }
+  return "";
+}
+
 absl::string_view WriteFaultName(WriteFault write_fault) {
   switch (write_fault) {
     case WriteFault::kNone:

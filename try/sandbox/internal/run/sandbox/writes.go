@@ -32,7 +32,7 @@ func (r *run) Read(groupKind, namespace, name string) {
 	if !r.IsLock(groupKind, namespace, name) {
 		r.activity.Last = r.Now()
 	}
-	r.activity.Requested(r.Now(), groupKind+" "+namespace+"/"+name)
+	r.activity.Timers.Requested(groupKind + " " + namespace + "/" + name)
 	r.replicas.Read()
 }
 
@@ -46,7 +46,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	s := r.sandbox
 	w.Step = r.state.StepsDone
 	if w.By == protocol.WriteRecord_CONTROLLER {
-		r.activity.Requested(r.Now(), journal.OperationOf(w))
+		r.activity.Timers.Requested(journal.OperationOf(w))
 		r.replicas.Wrote()
 	}
 	if _, err := s.snapshots.Refresh(); !r.check(err) {
@@ -131,7 +131,8 @@ func needsRetry(w *protocol.WriteRecord) bool {
 
 // Save takes a snapshot.
 func (r *run) Save() {
-	r.state.Locks = r.journal.LockKeys()
+	r.state.Locks = r.lockKeys()
+	r.saveOwnPods()
 	r.saves++
 	r.sandbox.kubelet.NoteControllerFiles()
 	r.state.Origin = r.origin()
