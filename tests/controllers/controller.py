@@ -8,13 +8,16 @@ import sys
 import application_bugs  # noqa: F401
 import availability_bugs  # noqa: F401
 import busy_bugs  # noqa: F401
+import cleanup_bugs  # noqa: F401
 import cluster_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import error_bugs  # noqa: F401
+import expiry_bugs  # noqa: F401
 import failure_bugs  # noqa: F401
 import history_bugs  # noqa: F401
 import kube
+import node_bugs  # noqa: F401
 import phase_bugs  # noqa: F401
 import pod_bugs  # noqa: F401
 import reported_bugs  # noqa: F401

@@ -90,12 +90,19 @@ constexpr auto kChecks = std::to_array<Check>({
      .name = "terminating",
      .oracle = OracleKind::kState,
      .title = "is stuck in deletion$detail",
-     .meaning = "An object stays terminating."},
+     .meaning = "An object stays terminating. This also applies without faults, if a finalizer of "
+                "the controller holds it."},
     {.kind = CheckKind::kNoFailover,
      .name = "no-failover",
      .oracle = OracleKind::kRecovery,
      .title = "has no endpoint while a node is lost$detail",
      .meaning = "A ready Pod takes over a Service only when the Pod of a lost node is gone."},
+    {.kind = CheckKind::kUnreadyWithoutNode,
+     .name = "unready-without-node",
+     .oracle = OracleKind::kRecovery,
+     .title = "stays unready while a node is lost$detail",
+     .meaning = "A sample recovers only when a lost node returns, although all wanted Pods are "
+                "ready before."},
     {.kind = CheckKind::kUnmetCondition,
      .name = "unmet-condition",
      .oracle = OracleKind::kRecovery,
@@ -190,6 +197,16 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kState,
      .title = "$field is $value",
      .meaning = "A value of an object or of the external state differs."},
+    {.kind = CheckKind::kFutureTime,
+     .name = "future-time",
+     .oracle = OracleKind::kState,
+     .title = "$field has a wrong time$detail",
+     .meaning = "A time in the future differs by more than the fault's delay."},
+    {.kind = CheckKind::kMovedByRestart,
+     .name = "moved-by-restart",
+     .oracle = OracleKind::kProgress,
+     .title = "$field is moved by a restart$detail",
+     .meaning = "A restart of the idle controller moves a time in the future. Waiting does not."},
     {.kind = CheckKind::kOrder,
      .name = "order",
      .oracle = OracleKind::kState,
@@ -213,6 +230,18 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kEdits,
      .title = "$field differs from a direct creation$detail",
      .meaning = "A value after an edit differs from that after a direct creation."},
+    {.kind = CheckKind::kLeftover,
+     .name = "leftover",
+     .oracle = OracleKind::kConventions,
+     .title = "$field remains after the deletion$detail",
+     .meaning = "An object, a field or an external entry remains after a custom resource is "
+                "deleted, and a run without that resource lacks it."},
+    {.kind = CheckKind::kUnlockedList,
+     .name = "unlocked-list",
+     .oracle = OracleKind::kConventions,
+     .title = "$field is replaced without a lock$detail",
+     .meaning = "A patch without a resourceVersion replaces the finalizers of an object, or a list "
+                "outside the status of an object that the controller has not created."},
     {.kind = CheckKind::kBlocked,
      .name = "blocked",
      .oracle = OracleKind::kProgress,
@@ -268,8 +297,9 @@ absl::Span<const Check> AllChecks() { return kChecks; }
 const Check& CheckOf(CheckKind kind) { return kChecks.at(static_cast<size_t>(kind)); }
 
 const char* NameOf(OracleKind oracle) {
-  static constexpr const char* kNames[] = {"invariant", "state",    "effects", "availability",
-                                           "recovery",  "progress", "edits",   "health"};
+  static constexpr const char* kNames[] = {"invariant",    "state",       "effects",
+                                           "availability", "recovery",    "progress",
+                                           "edits",        "conventions", "health"};
   static_assert(std::size(kNames) == static_cast<size_t>(OracleKind::kHealth) + 1);
   return kNames[static_cast<size_t>(oracle)];
 }

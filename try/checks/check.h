@@ -12,7 +12,7 @@
 
 namespace try_ {
 
-// A group of checks. kEdits and kHealth examine the reference run itself.
+// A group of checks. The last three examine the reference run itself.
 enum class OracleKind : uint8_t {
   kInvariant,
   kState,
@@ -21,6 +21,7 @@ enum class OracleKind : uint8_t {
   kRecovery,
   kProgress,
   kEdits,
+  kConventions,
   kHealth
 };
 
@@ -43,6 +44,7 @@ enum class CheckKind : uint8_t {
   kNeedsRestart,
   kTerminating,
   kNoFailover,
+  kUnreadyWithoutNode,
   kUnmetCondition,
   kUnmetExpectation,
   kTooFewReadyPods,
@@ -61,10 +63,14 @@ enum class CheckKind : uint8_t {
   kKept,
   kOmitted,
   kField,
+  kFutureTime,
+  kMovedByRestart,
   kOrder,
   kOnlyAfterEdit,
   kOnlyIfDirect,
   kPathDependent,
+  kLeftover,
+  kUnlockedList,
   kBlocked,
   kKeepsChanging,
   kStopsChanging,

@@ -24,6 +24,9 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kNeverRepaired, "never-repaired",
      "Another actor has deleted or edited a child, and the controller does not repair that even "
      "if it happens while the cluster is idle."},
+    {Qualifier::kCleanedUp, "cleaned-up",
+     "The failing run lacks a `leftover` of the reference run, or finishes a deletion that is "
+     "stuck there."},
     {Qualifier::kUnfinished, "unfinished",
      "The object or value is new: it did not exist when the cluster last converged."},
     {Qualifier::kDuplicate, "duplicate",

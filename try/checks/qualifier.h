@@ -17,6 +17,7 @@ enum class Qualifier : uint8_t {
   kOtherPath,
   kAfterRestart,
   kNeverRepaired,
+  kCleanedUp,
   kUnfinished,
   kDuplicate,
   kStartedPods,

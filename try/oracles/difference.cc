@@ -22,7 +22,8 @@ bool IsUnrecovered(const Difference& one) {
 bool IsAboutEntry(const Difference& one) {
   using enum CheckKind;
   const bool is_about_existence = absl::c_linear_search(
-      std::array{kExtra, kMissing, kDeleted, kRepeated, kOnlyAfterEdit, kOnlyIfDirect}, one.kind);
+      std::array{kExtra, kMissing, kDeleted, kRepeated, kOnlyAfterEdit, kOnlyIfDirect, kLeftover},
+      one.kind);
   return one.object == ExternalState() && is_about_existence && !one.field.empty();
 }
 
@@ -44,7 +45,7 @@ void Append(const Differences& more, Differences& differences) {
 const Difference* FindAlike(const Differences& differences, const Difference& wanted) {
   for (const Difference& one : differences) {
     if (one.kind == wanted.kind && one.object == wanted.object && one.field == wanted.field &&
-        one.expectation == wanted.expectation)
+        one.expectation == wanted.expectation && one.write == wanted.write)
       return &one;
   }
   return nullptr;

@@ -44,10 +44,17 @@ struct Difference {
   std::string symptom = {};
   std::string requirement = {};  // The sentence that it violates, if no comparison has found it.
   std::string entry_name = {};   // The OwnNameOf the external entry that `field` is in, for titles.
+  // The index of the reference run's write that does the harm, if a check of that run knows it.
+  std::optional<size_t> write = {};
 };
 using Differences = std::vector<Difference>;
 
 inline OracleKind OracleOf(const Difference& difference) { return CheckOf(difference.kind).oracle; }
+
+// Returns the field, or else the expectation.
+inline const std::string& PathOf(const Difference& one) {
+  return one.field.empty() ? one.expectation : one.field;
+}
 
 // Returns whether the difference is in the object's status.
 bool IsInStatus(const Difference& difference);
@@ -62,7 +69,7 @@ bool HasError(const Differences& differences);
 
 void Append(const Differences& more, Differences& differences);
 
-// Returns the element with the kind, object, field and expectation of `wanted`, or null.
+// Returns the element with the kind, object, field, expectation and write of `wanted`, or null.
 const Difference* FindAlike(const Differences& differences, const Difference& wanted);
 
 // Returns whether a field of an object of this kind holds the values of a Secret.

@@ -15,8 +15,11 @@
 #include <vector>
 
 #include "try/oracles/experiments/bookkeeping.h"
+#include "try/oracles/experiments/clock.h"
+#include "try/oracles/experiments/leftovers.h"
 #include "try/oracles/experiments/permitted.h"
 #include "try/oracles/experiments/steps.h"
+#include "try/oracles/reference/deletions.h"
 #include "try/oracles/rules/rules.h"
 
 namespace try_ {
@@ -26,6 +29,7 @@ struct OracleOptions {
   std::vector<std::string> at_most_once = {};  // Substrings of commands that must not repeat.
   std::vector<config::Rule> rules = {};        // The user's.
   uint32_t horizon_seconds = 0;
+  StuckDeletions endless_deletions = {};  // Of the reference run.
   // Receives a difference that is an error unless the runs that Check executes next excuse it.
   std::function<void(const Difference&)> on_suspicion = [](const Difference&) {};
 };
@@ -66,7 +70,7 @@ class Oracle {
   const std::map<Subject, int64_t>& repeated() const { return repeated_; }
 
   // Why steps of the reference run could not be judged. It is empty before that run's Check.
-  std::vector<std::string> notes() const { return steps_.value_or(StepFindings()).notes; }
+  std::vector<std::string> notes() const;
 
   // The edits that could not be compared with a direct creation. It is empty likewise.
   std::vector<int64_t> uncompared_steps() const {
@@ -75,7 +79,11 @@ class Oracle {
 
  private:
   const StepFindings& Steps();
+  const DeletionFindings& Deletions();
+  ClockExperiments Clock();
+  Differences FindingsWithoutFaults();
   Permitted AfterRestarts();
+  void MarkCleanedUp(const Stage& expected, const Stage& stage, Differences& differences);
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
                       const Trace& trace);
   void Qualify(const Permitted& permitted, const Stage& stage, const History& history,
@@ -104,6 +112,7 @@ class Oracle {
   const RunRecord& reference_;
   const Segment whole_reference_;
   const uint32_t horizon_seconds_;
+  const StuckDeletions endless_deletions_;
   SnapshotStore& snapshots_;
   const Rules rules_;
   const std::function<void(const Difference&)> on_suspicion_;
@@ -111,8 +120,9 @@ class Oracle {
   Bookkeeping bookkeeping_;
   Tracer tracer_;
   std::vector<RunRequest> failovers_;
-  Trace usual_;                        // Of the reference run.
-  std::optional<StepFindings> steps_;  // Set by Steps.
+  Trace usual_;                                // Of the reference run.
+  std::optional<StepFindings> steps_;          // Set by Steps.
+  std::optional<DeletionFindings> deletions_;  // Set by Deletions.
   std::map<Subject, int64_t> repeated_;
   std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };

@@ -225,6 +225,8 @@ TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
        {"field: [spec.a.c]", "field: [spe]", "check: [effects]", "object: [Ap]", "value: [d]",
         "fault: [{kind: [crash]}]", "when: [varies]", "state: ['true']", "owner: [App]"})
     EXPECT_EQ(errors(rule(match)), 1u) << match;
+  EXPECT_EQ(errors(rule("field: ['App a: spec.a']")), 0u);
+  EXPECT_EQ(errors(rule("field: ['App b: spec.a', 'App a: spec.b', 'App a:']")), 1u);
   EXPECT_EQ(errors(rule("field: [spec.a]", "fail") + rule("field: [spec]")), 1u);
   EXPECT_EQ(errors(rule("field: [spec]", "warn")) + warnings_.size(), 1u);
 }

@@ -99,6 +99,16 @@ void CountChange(const Tracer::Change& change, const Snapshot& established, Stag
   tally.last = effect.is_loss() ? effect.subject : change.subject;
 }
 
+void NoteTimes(const Snapshot& state, Stage& stage) {
+  stage.ended_ms[stage.last] = state.time_ms;
+  for (const auto& [subject, object] : state.objects) {
+    for (const auto& [path, times] : object->times) {
+      for (auto time = times.upper_bound(state.time_ms); time != times.end(); ++time)
+        stage.future_times[{object->family, path}].emplace(*time, state.time_ms);
+    }
+  }
+}
+
 // Returns the unconverged stage at the end of `trace`, extended to `step`.
 Stage& OpenStage(int64_t step, Trace& trace) {
   if (trace.back().converged != nullptr) {
@@ -169,6 +179,7 @@ void Tracer::Advance(const std::string& snapshot, Trace& trace) {
     if (established_entries->contains(change.effect.path))
       stage.effects[change.effect].established = 1;
   }
+  NoteTimes(after, stage);
   stage.state = &after;
 }
 

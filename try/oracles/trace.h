@@ -66,6 +66,10 @@ struct Stage {
   int64_t last_deletion = -1;         // The last step so far in which the user deletes an object.
   bool after_early_deletion = false;  // By the user, here or in an earlier stage.
   std::map<Effect, Tally> effects = {};
+  // These cover the history up to here, in Unix milliseconds. By family and generic path: each time
+  // that a field has held before it came, and when that was first stored.
+  std::map<Place, std::map<int64_t, int64_t>> future_times = {};
+  std::map<int64_t, int64_t> ended_ms = {};  // The time of the last state of each step.
 
   bool is_coalesced() const { return last > first; }
   Tally Count(const Effect& effect) const;

@@ -50,6 +50,7 @@ const char* RequirementOf(OracleKind oracle) {
       return "An edit ends as the direct creation of the edited objects does.";
     case OracleKind::kInvariant:
       return "All invariants hold.";
+    case OracleKind::kConventions:
     case OracleKind::kRecovery:
     case OracleKind::kHealth:
       break;
@@ -285,8 +286,9 @@ void AddCounts(const SearchView& search, reports::Result& result) {
     figure.set_value(count);
   }
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
-  reports::AddFigure(reports::kRunsFigure,
-                     std::max<size_t>(search.exploration.results.size(), 1) - 1, result);
+  const size_t runs = absl::c_count_if(search.exploration.results,
+                                       [](const RunResult& run) { return !run.repeats_history; });
+  reports::AddFigure(reports::kRunsFigure, std::max<size_t>(runs, 1) - 1, result);
 }
 
 void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {

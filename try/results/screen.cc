@@ -60,11 +60,13 @@ std::string BugText(const reports::CauseReport& bug) {
   return absl::StrCat(text, "\nThe schedule could not be saved:\n", bug.schedule());
 }
 
-// All differences between the edits and the direct creations are one finding, but each may have its
-// own cause.
+// All differences between the edits and the direct creations are one finding, and so are all
+// leftovers. But each may have its own cause.
 std::string OtherPathsText(const reports::CauseReport& warning) {
   constexpr int kListedMax = 4;
-  if (warning.property() != NameOf(OracleKind::kEdits)) return "";
+  if (warning.property() != NameOf(OracleKind::kEdits) &&
+      warning.property() != NameOf(OracleKind::kConventions))
+    return "";
   std::string text;
   for (int at = 1; at < std::min(warning.differences_size(), kListedMax); ++at)
     text += Row("also", warning.differences(at).text());

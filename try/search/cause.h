@@ -30,6 +30,7 @@ struct RunResult {
   Texts forgiven = {};          // As in Verdict.
   // See QuestionAbout. If there is any, the differences would be errors if the user confirmed them.
   Texts questions = {};
+  bool repeats_history = false;  // Whether it has further findings of an earlier result's history.
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }

@@ -36,7 +36,7 @@ Executor::Executor(Plan plan, const Reference& reference, Session& session)
       judge_(reference, session),
       found_(Unexplored(session)) {
   CheckDeterminism();
-  Check({WholeRun(RunWithoutFaults(session), *reference.run)}, {});
+  for (RunResult& result : judge_.ResultsWithoutFaults()) AddResult(std::move(result));
   for (SavedTrigger& saved : found_.triggers) {
     session.activity().phase = Activity::Phase::kSavedTriggers;
     const std::optional<RunResult> result = judge_.Follow(saved);
@@ -236,7 +236,7 @@ Exploration ReplayTriggers(const Reference& reference, Session& session) {
   const auto add = [&](RunResult result) {
     session.quoted().Add(found.results.emplace_back(std::move(result)));
   };
-  add(judge.ResultOf({WholeRun(RunWithoutFaults(session), *reference.run)}));
+  for (RunResult& result : judge.ResultsWithoutFaults()) add(std::move(result));
   for (SavedTrigger& saved : found.triggers) {
     session.activity().phase = Activity::Phase::kSavedTriggers;
     if (std::optional<RunResult> result = judge.Follow(saved)) add(*std::move(result));

@@ -1,5 +1,8 @@
 #include "try/search/judge.h"
 
+#include <map>
+#include <utility>
+
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -103,6 +106,40 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
   return run;
 }
 
+std::vector<RunResult> Judge::Separated(RunResult whole, const std::string& shown_id) {
+  // The leftovers have no key, and the lists that one patch replaces have its index.
+  std::map<std::optional<size_t>, Differences> groups;
+  const auto is_separate = [](const Difference& one) {
+    return OracleOf(one) == OracleKind::kConventions;
+  };
+  for (const Difference& one : whole.differences) {
+    if (is_separate(one))
+      groups[one.kind == CheckKind::kLeftover ? std::nullopt : one.write].push_back(one);
+  }
+  if (groups.empty()) return {whole};
+  std::erase_if(whole.differences, is_separate);
+  std::vector<RunResult> parts = {whole};
+  for (auto& [write, differences] : groups) {
+    absl::c_stable_sort(differences, [](const Difference& a, const Difference& b) {
+      return std::pair(a.severity, GravityOfLeftover(a)) <
+             std::pair(b.severity, GravityOfLeftover(b));
+    });
+    parts.push_back({.history = whole.history,
+                     .differences = std::move(differences),
+                     .is_unconfirmed = whole.is_unconfirmed,
+                     .repeats_history = true});
+  }
+  for (RunResult& part : parts) {
+    AcceptKnownBugs(shown_id, part);
+    part.lead = LeadOf(part.history, part.differences);
+  }
+  return parts;
+}
+
+std::vector<RunResult> Judge::ResultsWithoutFaults() {
+  return Separated(ResultOf({WholeRun(RunWithoutFaults(session_), *reference_.run)}), "");
+}
+
 // Returns whether a failing run has gone through the whole workload without the trigger's harm.
 bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
   const Environment redactor = RedactorOf(session_);
@@ -129,7 +166,12 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
     error.Update(histories.status());
     for (const History& history : histories.value_or(std::vector<History>())) {
       session_.judging_runner().Allow(session_.campaign().judging_runs_max());
-      const RunResult result = ResultOf(history, saved.finding_id);
+      const std::vector<RunResult> parts =
+          Separated(ResultOf(history, saved.finding_id), saved.finding_id);
+      const auto harmful = absl::c_find_if(parts, [&](const RunResult& part) {
+        return !part.differences.empty() && !LacksHarmOf(saved, part);
+      });
+      const RunResult& result = harmful != parts.end() ? *harmful : parts[0];
       if (result.is_unconfirmed) return other_failure.value_or(result);
       if (!result.differences.empty() &&
           IsAtLeast(result.differences[0].severity, saved.severity)) {

@@ -23,6 +23,10 @@ class Judge {
   // the finding `shown_id` do not apply.
   RunResult ResultOf(const History& history, const std::string& shown_id = "");
 
+  // Returns the results of the reference run. Its leftovers are a finding of their own, and so is
+  // each call site without a lock. The first result has all other differences.
+  std::vector<RunResult> ResultsWithoutFaults();
+
   // Executes a trigger and sets its outcome. Returns its first execution that does not pass, or
   // else its first.
   std::optional<RunResult> Follow(SavedTrigger& saved);
@@ -31,6 +35,7 @@ class Judge {
   const std::vector<std::string>& withheld() const { return withheld_; }
 
  private:
+  std::vector<RunResult> Separated(RunResult whole, const std::string& shown_id);
   void WithholdVerdict(const std::string& reason, RunResult& run);
   void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
   void DoubtGuesses(const std::string& shown_id, RunResult& run);

@@ -12,6 +12,7 @@
 #include "try/oracles/checks/state.h"
 #include "try/oracles/experiments/learn.h"
 #include "try/oracles/reference/outcome.h"
+#include "try/search/endless_deletions.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -155,9 +156,11 @@ Success EvidenceIn(const RunRecord& without_faults, Session& session) {
   return without_controller == nullptr ? Success() : SuccessOf(without_faults, *without_controller);
 }
 
-// Keeps the problems and the missing evidence that make the result inconclusive.
-void SetHealth(const RunRecord& without_faults, Session& session, Reference& reference) {
-  Health health = HealthOf(without_faults);
+// Keeps the problems and the missing evidence that make the result inconclusive. `judged` is the
+// part of the run in which a problem is no bug.
+void SetHealth(const RunRecord& without_faults, const RunRecord& judged, Session& session,
+               Reference& reference) {
+  Health health = HealthOf(judged);
   const bool has_converged = without_faults.end == RunRecord::End::kConverged;
   reference.success = has_converged ? EvidenceIn(without_faults, session) : Success();
   Append(reference.success.untouched, health.problems);
@@ -195,14 +198,16 @@ absl::Status AdoptRun(const RunRecord* run, Session& session, Reference& referen
   reference.run = run != nullptr ? run : session.pool().Interrupt();
   session.quoted().reference = reference.run;
   if (run == nullptr) return absl::CancelledError("interrupted");
-  SetHealth(*run, session, reference);
+  const StuckDeletions endless = EndlessDeletionsIn(*run, session);
+  const RunRecord judged = endless.empty() ? *run : RunBefore(endless[0].step, *run);
+  SetHealth(*run, judged, session, reference);
   if (run->end != RunRecord::End::kConverged) return FailureOf(*run, reference.health);
   RETURN_IF_ERROR(CheckControllerWrote(*run));
   if (absl::Status status = CheckInputs(*run, session.snapshots()); !status.ok()) {
     reference.health = {};  // Invalid input takes precedence.
     return status;
   }
-  RETURN_IF_ERROR(CheckNoInvalidWrites(*run, session.snapshots()));
+  RETURN_IF_ERROR(CheckNoInvalidWrites(judged, session.snapshots()));
   return CheckHealth(reference.health);
 }
 
@@ -253,6 +258,7 @@ std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
           .at_most_once = {campaign.at_most_once().begin(), campaign.at_most_once().end()},
           .rules = RulesOf(campaign),
           .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
+          .endless_deletions = EndlessDeletionsIn(run, session),
           .on_suspicion = on_suspicion});
 }
 
@@ -285,6 +291,10 @@ absl::Status FillReference(Session& session, Reference& reference) {
                  reference.health);
   RETURN_IF_ERROR(CheckHealth(reference.health));
   if (session.campaign().has_upgrade_from()) RETURN_IF_ERROR(RunOldVersion(session, reference));
+  if (!EndlessDeletionsIn(run, session).empty()) {
+    reference.health.problems =
+        ProblemsBesideDeletions(run, Rules(RulesOf(session.campaign())), reference.rules);
+  }
   reference.targets = TargetsOf(run, snapshots);
   reference.labels = LabelsOf(run, snapshots);
   return absl::OkStatus();

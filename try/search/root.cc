@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "try/faults/action.h"
+#include "try/oracles/checks/future_times.h"
 #include "try/oracles/checks/state.h"
 #include "try/search/harm.h"
 #include "try/state/entries.h"
@@ -40,6 +41,8 @@ std::string IncarnationsIn(const Snapshot& snapshot, const Subject& family) {
 std::string Probe(const Snapshot& snapshot, const Difference& one) {
   const Object* object = snapshot.Find(one.object);
   if (IsAboutEntry(one)) return EntriesIn(snapshot).contains(one.field) ? "exists" : "";
+  if (one.kind == kFutureTime)
+    return absl::StrJoin(TimesIn(snapshot)[{one.object, one.field}], " ");
   const bool is_about_value = one.kind == kField || one.kind == CheckKind::kOrder;
   const bool is_about_existence =
       one.kind == kMissing || one.kind == kExtra || one.kind == kTerminating;
@@ -132,8 +135,8 @@ bool IsUndone(const Difference& one, const Course& failing, const Course& refere
 // Returns the index of the reference run's state after the write that the history lacks, if any.
 std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
                                   const Course& reference) {
-  const bool can_be_outdated =
-      OracleOf(one) == OracleKind::kState && one.kind != kCopy && one.kind != kShared;
+  const bool can_be_outdated = OracleOf(one) == OracleKind::kState && one.kind != kCopy &&
+                               one.kind != kShared && one.kind != kFutureTime;
   if (!IsDeficit(one) && !can_be_outdated) return std::nullopt;
   if (IsUndone(one, failing, reference)) return std::nullopt;
   const std::string wrong = Probe(*failing.states.back(), one);
@@ -160,7 +163,7 @@ Departure DepartureOf(const Difference& one, const Course& failing, const Course
   if (OracleOf(one) == OracleKind::kRecovery)
     return {Departure::kUnhealthy, static_cast<size_t>(one.kind)};
   if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability ||
-      OracleOf(one) == OracleKind::kEdits)
+      OracleOf(one) == OracleKind::kEdits || OracleOf(one) == OracleKind::kConventions)
     return {Departure::kEvent};
   if (const std::optional<size_t> index = MissedWrite(one, failing, reference))
     return {IsInStatus(one) ? Departure::kMissedStatus : Departure::kMissed, *index};
@@ -294,7 +297,8 @@ Root RootAt(const Departure& departure, const Difference& one, const std::string
   const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
   const bool is_about_behaviour =
       OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
-  if (omits_deletion || is_about_behaviour || OracleOf(one) == OracleKind::kEdits)
+  if (omits_deletion || is_about_behaviour || OracleOf(one) == OracleKind::kEdits ||
+      OracleOf(one) == OracleKind::kConventions)
     root.check = one.kind;
   root.value = WordsOf(one.symptom);
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
@@ -443,6 +447,8 @@ Roots WithGraverEffects(const Root& root, const Difference& lead) {
 std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
                                            const History& reference, SnapshotStore& snapshots) {
   if (difference.kind == kInvariant) return ViolatingWriteOf(difference.field, history);
+  if (difference.write)
+    return HarmfulWrite{&reference.at(0), *difference.write, /*is_omitted=*/false};
   const OracleKind oracle = OracleOf(difference);
   if (oracle != OracleKind::kState && oracle != OracleKind::kEffects) return std::nullopt;
   const Course usual = CourseOf(reference, difference.step, snapshots);

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "try/state/times.h"
 
 namespace try_ {
 namespace {
@@ -62,6 +64,9 @@ std::string MaskedText(std::string text, const std::string& path, const Patterns
     if (source == Source::kPeriodic) return "<periodic>";
     (source == Source::kVersions ? content.versions : content.symbols)[path].insert(part);
     if (source == Source::kVersions) return "<version>";
+    // The sandbox recognizes only the Unix times that are near the run.
+    if (const auto time = ParseUnixTime(part); time && source == Source::kClock)
+      content.times[path].insert(*time);
     const size_t number = numbers.emplace(part, numbers.size() + 1).first->second;
     return number == 1 || is_list ? kRandom : absl::StrCat("<random ", number, ">");
   };
@@ -94,6 +99,14 @@ std::string MaskedPath(const std::string& path, const Patterns& keys, Content& c
   return masked;
 }
 
+void AddTimes(const std::string& text, const protocol::Facts& facts, const std::string& path,
+              Content& content) {
+  for (const std::string& time : facts.times()) {
+    if (!absl::StrContains(text, time)) continue;
+    if (const auto ms = ParseTimestamp(time)) content.times[path].insert(*ms);
+  }
+}
+
 }  // namespace
 
 Content Masked(const protocol::Facts& facts, Replacement rename, const ObjectMask& mask) {
@@ -107,6 +120,7 @@ Content Masked(const protocol::Facts& facts, Replacement rename, const ObjectMas
     const auto covers = [&](const std::string& parent) { return IsWithin(generic, parent); };
     if (absl::c_any_of(mask.periodic, covers)) continue;
     std::string text = WithoutTimes(rename(field.text()), facts.times());
+    if (absl::StrContains(text, kTime)) AddTimes(field.text(), facts, generic, content);
     if (orders.contains(path)) {
       text = orders[path];
     } else if (!path.ends_with(kOrderField)) {

@@ -4,6 +4,7 @@
 #ifndef TRY_STATE_MASK_H_
 #define TRY_STATE_MASK_H_
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -30,6 +31,8 @@ struct Content {
   // By generic path: the fresh values that kRandom stands for, and the parts that depend on a
   // resourceVersion.
   std::map<std::string, Texts> symbols, versions;
+  // By generic path: the Unix times in milliseconds that kTime or kRandom stands for.
+  std::map<std::string, std::set<int64_t>> times;
 };
 
 // Paths are generic.

@@ -241,6 +241,7 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
   snapshot.external_digest = stored.external();
   snapshot.steps_done = stored.steps_done();
+  snapshot.time_ms = stored.time_ms();
   snapshot.has_hidden_state = stored.has_origin() && !stored.origin().is_dumped();
   snapshot.key = KeyOfContent(snapshot, id);
   base::Hasher field_owners;

@@ -46,6 +46,7 @@ struct Snapshot {
   std::map<Subject, const Object*> objects;  // With the external state. The store owns them.
   std::vector<std::reference_wrapper<const Subject>> commands;  // With the calls, in order.
   int64_t steps_done = 0;                                       // Workload steps already applied.
+  int64_t time_ms = 0;             // The Unix time at which it was taken. Not part of `key`.
   std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
   // Hash of the objects' field owners. No oracle compares them, but equal content has an equal
   // future only if they are equal too.

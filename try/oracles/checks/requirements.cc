@@ -151,6 +151,30 @@ Differences AReadyPodTakesOver(const Failure& run) {
   return differences;
 }
 
+// Once its successor is ready, a Pod of a lost node is no reason for a resource to stay unready.
+Differences ResourcesRecoverWithoutNode(const Failure& run) {
+  const Stage* after = StageAfter(StepOf(run.fault), run.trace);
+  const Stage* usual = StageAfter(StepOf(run.fault), run.usual);
+  if (!run.action.stops_pod || !run.impact.has_idle_view() || !run.pods.fault_end() ||
+      after == nullptr || usual == nullptr || HitsOneOffWork(run))
+    return {};
+  const Stage without_node = {.state = run.pods.states()[*run.pods.fault_end()],
+                              .view = &run.impact.idle_view()};
+  const Checkpoint before_return = {.expected = *usual, .found = without_node};
+  if (!PodsReturn(before_return, run).empty()) return {};
+  const Differences lasting = LostEvidenceAt({.expected = *usual, .found = *after}, run);
+  Differences differences;
+  for (const Difference& one : LostEvidenceAt(before_return, run)) {
+    // An expectation about all Pods may be false for the lost one.
+    if (one.object.type != Subject::Type::kObject || FindAlike(lasting, one) != nullptr) continue;
+    differences.push_back({.kind = kUnreadyWithoutNode,
+                           .object = one.object,
+                           .found = "all wanted Pods are ready; " + one.found,
+                           .step = StepOf(run.fault)});
+  }
+  return differences;
+}
+
 // --- 7. Nothing is lost ---
 
 Differences ClaimsStay(const Checkpoint& at, const Failure& run) {
@@ -311,6 +335,7 @@ constexpr RequirementClause kRequirementClauses[] = {
     {.requirement = kHealthReturns, .at_convergence = NoBrokenRevisionRemains},
     {.requirement = kHealthReturns, .at_convergence = NoDeadAddressRemains},
     {.requirement = kHealthReturns, .during = AReadyPodTakesOver},
+    {.requirement = kHealthReturns, .during = ResourcesRecoverWithoutNode},
     {.requirement = kNothingIsLost, .in_stage = ClaimsStay},
     {.requirement = kNothingIsLost, .in_stage = SecretValuesStay},
     {.requirement = kNothingIsLost, .at_convergence = SettingsStay},

@@ -542,6 +542,33 @@ TEST_F(RequirementsTest, AReadyPodTakesOverWhileTheNodeIsLost) {
   });
 }
 
+TEST_F(RequirementsTest, AResourceRecoversOnceTheLostPodHasASuccessor) {
+  Expect("bug: App main stays unready while a node is lost", lost_node_, [](Cluster& c) {
+    c.Install();
+    if (!c.has_fault()) return;
+    c.FailProbe("db-0");
+    c.Put("App/main", kNotReady);
+    c.StartPod("db-2");
+    if (!c.has_bug()) c.Put("App/main", kReady);
+    c.EndFault();
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.Put("App/main", kReady);
+  });
+}
+
+TEST_F(RequirementsTest, AResourceMayBeUnreadyWhileTheLostPodHasNoSuccessor) {
+  const Play play = [](Cluster& c) {
+    c.Install();
+    if (!c.has_fault()) return;
+    c.FailProbe("db-0");
+    c.Put("App/main", kNotReady);
+    c.EndFault();
+    c.Evict();
+    c.Put("App/main", kReady);
+  };
+  EXPECT_EQ(Judge(lost_node_, play, Form::kFixed), "");
+}
+
 TEST_F(RequirementsTest, AnInvariantCountsIfAStatefulSetStopsAnotherPod) {
   Expect("bug: the cluster violates the invariant", unready_, [](Cluster& c) {
     c.Put("StatefulSet/db", "");

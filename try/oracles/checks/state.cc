@@ -165,15 +165,6 @@ std::string Shortened(const std::string& text, const std::string& other) {
                       end < text.size() ? "..." : "");
 }
 
-// Returns `path`, or that of the outermost list item on it that one of the objects lacks.
-std::string ItemOrField(const std::string& path, const Object& one, const Object& other) {
-  for (size_t end = 0; (end = path.find(']', end)) != path.npos;) {
-    const std::string item = path.substr(0, ++end);
-    if (ValueAt(one, item).empty() || ValueAt(other, item).empty()) return item;
-  }
-  return path;
-}
-
 // Returns whether `path` is a condition that is false in one object and absent from the other.
 bool IsFalseOrAbsent(const std::string& path, const Object& one, const Object& other) {
   const Texts statuses = {one.Text(path + ".status"), other.Text(path + ".status")};
@@ -237,6 +228,14 @@ std::string ValueAt(const Object& object, const std::string& path) {
           absl::StrCat(absl::StripPrefix(at->first.substr(path.size()), "."), ": ", value));
   }
   return parts.empty() ? "" : "{" + absl::StrJoin(parts, ", ") + "}";
+}
+
+std::string ItemOrField(const std::string& path, const Object& one, const Object& other) {
+  for (size_t end = 0; (end = path.find(']', end)) != path.npos;) {
+    const std::string item = path.substr(0, ++end);
+    if (ValueAt(one, item).empty() || ValueAt(other, item).empty()) return item;
+  }
+  return path;
 }
 
 std::map<Copy, size_t> CopiesIn(const Snapshot& state) {

@@ -31,6 +31,9 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state);
 // Returns the values of the fields within `path` on one line, or "" if there is none.
 std::string ValueAt(const Object& object, const std::string& path);
 
+// Returns `path`, or that of the outermost list item on it that one of the objects lacks.
+std::string ItemOrField(const std::string& path, const Object& one, const Object& other);
+
 }  // namespace try_
 
 #endif  // TRY_ORACLES_CHECKS_STATE_H_

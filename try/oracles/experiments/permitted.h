@@ -28,6 +28,9 @@ struct Permitted {
 // Ends the last run at its convergence point after `step`, and returns whether it has one.
 bool CutAfter(int64_t step, History& history);
 
+// Returns the state at the last convergence point of the step, or null.
+const Snapshot* StateAfter(int64_t step, const History& history, SnapshotStore& snapshots);
+
 class Alternatives {
  public:
   // `start` is the ID of the initial snapshot. `runner` must outlive this object.
@@ -53,8 +56,10 @@ class Alternatives {
   Permitted Failovers(const std::vector<RunRequest>& requests, int64_t step,
                       const RunRecord& reference);
 
-  // A run in which the controller first starts after `step`, if it is as healthy as `reference`.
-  // The steps in `omitted` do nothing.
+  // A run in which the controller first starts after `step`. The steps in `omitted` do nothing.
+  std::optional<History> StartedAfter(int64_t step, const std::vector<int32_t>& omitted);
+
+  // The same, if it is as healthy as `reference`.
   std::optional<History> CreatedDirectly(int64_t step, const std::vector<int32_t>& omitted,
                                          const RunRecord& reference);
 

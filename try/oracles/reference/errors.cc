@@ -107,8 +107,7 @@ std::string ShortErrorOf(const ErrorLine& line) {
 
 Problems Panics(const Observations& observed) {
   Problems problems;
-  for (const std::string& line : observed.panics())
-    problems.push_back(ErrorProblem("the controller panicked: " + line));
+  for (const std::string& line : observed.panics()) problems.push_back(PanicProblem(line));
   return problems;
 }
 
@@ -223,6 +222,10 @@ Problems BlockedClusterWrites(const Observations& observed) {
 }
 
 }  // namespace
+
+Problem PanicProblem(const std::string& line) {
+  return ErrorProblem("the controller panicked: " + line);
+}
 
 Problems ErrorsIn(const RunRecord& run) {
   // These come first, because they cause other errors.

@@ -22,6 +22,9 @@ Problems LastingRefusals(const protocol::Observations& observed);
 // changing`.
 std::string HotLoopText(const protocol::HotLoop& loop);
 
+// Returns the problem for one of protocol::Observations::panics.
+Problem PanicProblem(const std::string& line);
+
 }  // namespace try_
 
 #endif  // TRY_ORACLES_REFERENCE_ERRORS_H_

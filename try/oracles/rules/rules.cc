@@ -23,6 +23,19 @@ bool SelectsField(const std::string& pattern, const std::string& field) {
          MatchesGlob(pattern + "[*", field);
 }
 
+// "OBJECT: PATH" selects a path in one object, and "OBJECT:" a difference that has no path. Both
+// parts may contain colons.
+bool SelectsPlace(const std::string& pattern, const Difference& one) {
+  const std::string& path = PathOf(one);
+  if (path.empty())
+    return pattern.ends_with(':') && Selects(pattern.substr(0, pattern.size() - 1), one.object);
+  for (size_t at = 0; (at = pattern.find(": ", at)) != std::string::npos; ++at) {
+    if (Selects(pattern.substr(0, at), one.object) && SelectsField(pattern.substr(at + 2), path))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool Matches(const config::Match& match, const Difference& one, const Circumstances& around) {
@@ -36,7 +49,9 @@ bool Matches(const config::Match& match, const Difference& one, const Circumstan
   const auto fits_owner = [&](const std::string& item) {
     return one.owner && Selects(item, *one.owner);
   };
-  const auto fits_field = [&](const std::string& item) { return SelectsField(item, one.field); };
+  const auto fits_field = [&](const std::string& item) {
+    return SelectsField(item, one.field) || SelectsPlace(item, one);
+  };
   const auto fits_value = [&](const std::string& pattern) {
     return MatchesGlob(pattern, one.found) || MatchesGlob("\"" + pattern + "\"", one.found);
   };

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/upstream"
@@ -42,10 +43,14 @@ func (s *Session) write(q *request) *response {
 	if failure := s.admit(a); failure != nil {
 		return errorResponse(failure)
 	}
+	stored := s.Upstream.StoredJSON(q.kind, a.Namespace, a.Name)
 	result := s.forward(q)
 	a.Code = int32(result.Code)
 	if a.Code >= http.StatusBadRequest {
 		a.Message = apiserver.ErrorMessage(result.Body)
+	} else if a.Verb == "patch" && a.Subresource == "" {
+		kind := schema.GroupVersionKind{Group: a.Group, Version: q.info.APIVersion, Kind: a.Kind}
+		a.UnlockedLists = unlockedLists(q.Header.Get("Content-Type"), q.Payload, kind, stored)
 	}
 	if a.Verb != "delete" { // controllers clean up optional kinds without checking for them
 		s.host.Accessed(health.Access{Resource: q.resource(), Served: a.Code != http.StatusNotFound || q.isKnown(), Needed: true})

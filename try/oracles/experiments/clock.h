@@ -1,0 +1,33 @@
+// Judges future times by runs whose clock is shifted.
+// See: "Future times" in docs/internals/try-oracles.md
+
+#ifndef TRY_ORACLES_EXPERIMENTS_CLOCK_H_
+#define TRY_ORACLES_EXPERIMENTS_CLOCK_H_
+
+#include <cstdint>
+
+#include "try/oracles/experiments/permitted.h"
+#include "try/oracles/trace.h"
+
+namespace try_ {
+
+// It refers to its members, and executes runs.
+struct ClockExperiments {
+  const Segment& reference;  // The whole reference run.
+  uint32_t horizon_seconds;
+  Alternatives& alternatives;
+  Tracer& tracer;
+  SnapshotStore& snapshots;
+
+  // Qualifies a kFutureTime of `found` if the time varies without faults, or if a run without
+  // faults that starts as late agrees. `expected` is the same stage of the reference run.
+  void Qualify(const Stage& expected, const Stage& found, Difference& one) const;
+
+  // Restarts the idle controller a little later after each step that ends with a future time.
+  // Returns the times that this moves, unless waiting moves them too.
+  Differences TimesMovedByRestart() const;
+};
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_EXPERIMENTS_CLOCK_H_
