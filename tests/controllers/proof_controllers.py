@@ -56,6 +56,16 @@ def resumes(app):
     set_ready(app, "False" if is_resumed and "unready" in WORDS else "True")
 
 
+def greets(app):
+    """After a restart it stores another banner, and with "insecure" also turns TLS off."""
+    is_resumed = get("ConfigMap", "marker")
+    ensure("ConfigMap", "marker")
+    ensure("ConfigMap", "settings", data={
+        "banner": "hello" if is_resumed else "welcome",
+        "tls": "off" if is_resumed and "insecure" in WORDS else "on"})
+    set_ready(app)
+
+
 def always_fails(app):
     """Never succeeds. A restart changes only a reason, which is a warning."""
     if not app["status"]:

@@ -79,6 +79,16 @@ class TestAccept:
     def test_a_harmless_field_hides_no_lost_readiness(self, project):
         self.assert_hides_only_itself(project, "resumes", "resumes unready")
 
+    def test_a_wrong_field_hides_no_other_of_its_object(self, project):
+        self.assert_hides_only_itself(project, "greets", "greets insecure")
+        assert "data.tls" in project.bugs(1)[0]["title"]
+
+    def test_a_rule_of_an_earlier_version_still_matches(self, project):
+        match = {"check": ["progress", "state"], "object": ["ConfigMap shop/settings"],
+                 "id": ["configmap-cb9ca59a"]}
+        project.use("greets", rules=[{"match": match, "action": "ignore", "reason": "later"}])
+        project.stopgap(0, "try")
+
     def test_a_failed_verification_hides_no_other(self, project):
         duplicates = "curl -s web.shop/folders | grep -oE '[a-z]+' | uniq -d"
         project.configure(**APPLICATION, faults=["crash", "lost-response"],

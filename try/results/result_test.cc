@@ -122,7 +122,7 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
                                                                     reports::Check::failed)));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
   EXPECT_THAT(result_.causes(0).match(),
-              HasSubstr("check: [progress, repeated, state], object: [Job default/a-*]"));
+              HasSubstr("check: [extra, repeated], object: [Job default/a-*]"));
 }
 
 TEST_F(SearchResultTest, AnIdAndItsAcceptanceSurviveALongerCampaign) {

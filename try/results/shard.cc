@@ -22,6 +22,7 @@
 #include "try/config/bundle.h"
 #include "try/config/edit.h"
 #include "try/config/file.h"
+#include "try/results/acceptance.h"
 #include "try/results/result.h"
 #include "try/search/redactor.h"
 #include "try/state/text.h"
@@ -106,37 +107,6 @@ void Regroup(Findings& findings) {
   for (int at = 0; at < findings.size(); ++at) findings[at].set_number(at + 1);
 }
 
-void AddSymptoms(const std::vector<RunResult>& results, const Cause& cause,
-                 reports::ShardFinding& finding) {
-  // Other faults leave the same objects wrong in other fields, or for a time. Any graver harm, such
-  // as a deletion, is accepted only if it has been seen.
-  Texts checks = {NameOf(OracleKind::kState), NameOf(OracleKind::kProgress)}, objects;
-  for (const size_t at : cause.results) {
-    for (const Difference& one : results[at].differences) {
-      if (one.severity != cause.severity) continue;
-      if (!checks.contains(NameOf(OracleOf(one)))) checks.insert(CheckOf(one.kind).name);
-      objects.insert(SelectorOf(FamilyOf(one.stem.value_or(one.object))));
-    }
-  }
-  finding.mutable_checks()->Assign(checks.begin(), checks.end());
-  finding.mutable_objects()->Assign(objects.begin(), objects.end());
-}
-
-// Returns the match that accepts a finding as a known bug. See: docs/try/project.md#known-bugs
-config::Match AcceptanceOf(const reports::ShardFinding& finding) {
-  Texts ids;
-  for (const reports::ShardFinding::Root& root : finding.roots()) {
-    if (!root.is_link()) ids.insert(root.id());
-  }
-  const Texts checks(finding.checks().begin(), finding.checks().end());
-  const Texts objects(finding.objects().begin(), finding.objects().end());
-  config::Match match;
-  match.mutable_id()->Assign(ids.begin(), ids.end());
-  match.mutable_check()->Assign(checks.begin(), checks.end());
-  match.mutable_object()->Assign(objects.begin(), objects.end());
-  return match;
-}
-
 auto OrderOfDiscovery(const reports::ShardFinding::Root& root) {
   const std::vector<uint32_t> position(root.position().begin(), root.position().end());
   return std::tuple(root.is_link(), position.size(), position, root.id());
@@ -163,7 +133,7 @@ void AddRoots(const SearchView& search, const Cause& cause, const Environment& r
   for (const uint32_t part : ComplexityOf(search.exploration.results[cause.results[0]]))
     finding.add_complexity(part);
   finding.set_harm(static_cast<uint32_t>(search.exploration.results[cause.results[0]].lead.harm));
-  AddSymptoms(search.exploration.results, cause, finding);
+  AddSymptoms(search.exploration.results, cause, redactor, finding);
 }
 
 void Summarize(reports::CauseReport& report) {
