@@ -78,7 +78,7 @@ bool MatchesResource(const std::vector<std::string>& patterns, absl::string_view
 
 absl::StatusOr<Rbac> Rbac::Parse(const std::string& manifest) {
   Rbac rbac;
-  try {
+  try {  // yaml-cpp reports errors as exceptions. NOLINT(exceptions)
     const std::vector<YAML::Node> documents = YAML::LoadAll(manifest);
     for (const YAML::Node& document : documents) {
       const std::string kind = TextOf(document["kind"]);
@@ -86,7 +86,7 @@ absl::StatusOr<Rbac> Rbac::Parse(const std::string& manifest) {
       if (absl::Status added = AddGrants(document, documents, rbac.grants_); !added.ok())
         return added;
     }
-  } catch (const YAML::Exception& error) {
+  } catch (const YAML::Exception& error) {  // NOLINT(exceptions)
     return absl::InvalidArgumentError(error.what());
   }
   return rbac;
