@@ -198,7 +198,8 @@ TEST(TableTest, AFilterThatHidesWritesOfItsTitleIsRefuted) {
 TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
   model::TableRequest request = PlainRequest();
   request.options.design = *model::DesignWithExchange("mark,create");
-  // The recoveries of the rows `approval` and `mark` come from these scenarios alone.
+  // The rows `approval` and `mark` come from these scenarios alone. The row `create` also has
+  // others, whose order is the usual one.
   const std::set<std::string> scenarios = {"schema-always",      "schema-approved",
                                            "schema-edited",      "migration-always",
                                            "migration-approved", "migration-edited"};
@@ -209,8 +210,7 @@ TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
   std::map<std::string, WriteTable::Row> rows;
   for (const WriteTable::Row& row : table.sections(0).rows()) rows[row.id()] = row;
   EXPECT_THAT(rows.at("approval").next(), testing::StartsWith("The same pass creates the Job."));
-  EXPECT_THAT(rows.at("create").next(),
-              testing::StartsWith("The same pass sets `dispatchStarted`"));
+  EXPECT_THAT(rows.at("create").next(), HasSubstr("sets `dispatchStarted`"));
   EXPECT_THAT(rows.at("mark").next() + LastCellOf(rows.at("mark")),
               testing::Not(HasSubstr("unknown")));
   EXPECT_THAT(table.violated(), testing::Contains("unmarked-apply-has-no-job"));
