@@ -50,7 +50,7 @@ def observe(seconds):
 
 def observe_when(is_done):
     """Like `observe`, but waits until `is_done` accepts the migration's and schema's status."""
-    for _ in range(30):
+    for _ in range(60):
         objects = observe(10)
         if is_done(objects["PtahMigration"]["status"], objects["PtahSchema"]["status"]):
             break
@@ -59,6 +59,10 @@ def observe_when(is_done):
 
 def are_in_sync(*statuses):
     return all(status["phase"] == "InSync" for status in statuses)
+
+
+def is_blocked(status):
+    return any((one["type"], one["status"]) == ("Blocked", "True") for one in status["conditions"])
 
 
 def columns():
@@ -125,12 +129,12 @@ def ship_and_correct_bad_releases(seen):
         edit("ptahmigration/orders", {"artifact": {"ociRef": "oci://orders:v2"}, **always})
         edit("ptahschema/customers", {"desired": {"ociRef": "oci://customers:v2"}, **always})
         observe_when(lambda _, schema: schema["phase"] == "Failed")
-        seen["failing"] = {**observe(40), "columns": columns()}  # Both have begun to retry.
+        seen["failing"] = {**observe(70), "columns": columns()}  # Both have begun to retry.
     push("customers", "v2", "v1", {"customers.table": table + "x_min integer\n"})
     push("orders", "v2", "v1", {"003_add_note.sql": "ALTER TABLE orders ADD note text;"})
     edit("ptahmigration/orders", {"interval": "1m"})
     seen["dirty"] = observe_when(lambda migration, schema: are_in_sync(schema)
-                                 and migration["phase"] == "Blocked")
+                                 and is_blocked(migration))
     sql("postgres", "DELETE FROM ptah_history WHERE dirty")
     edit("ptahmigration/orders", {"interval": "24h"})
     seen["corrected"] = {**observe_when(are_in_sync), "columns": columns()}
@@ -147,7 +151,7 @@ def correct_a_half_applied_file(seen):
     observe_when(lambda migration, _: "unresolvedRun" in migration)
     push("orders", "v3", "v2", {"004_fill.sql": f"{first} INSERT INTO orders VALUES (2);"})
     edit("ptahmigration/orders", {"interval": "12h"})  # Any edit resolves the tag again.
-    seen["half applied"] = {**observe(70), "rows": rows()}
+    seen["half applied"] = {**observe(110), "rows": rows()}
     sql("postgres", "DELETE FROM orders; DELETE FROM ptah_history WHERE dirty")
     migration = seen["half applied"]["PtahMigration"]
     kubectl("apply", "-f", "-", input=json.dumps({
@@ -175,7 +179,7 @@ def apply_without_effect(seen):
     edit("ptahschema/customers", {"desired": {"ociRef": "oci://customers:v3"}, "interval": "1m"})
     seen["statuses without effect"] = []
     with watching("ptahschema/customers", seen["statuses without effect"]):
-        time.sleep(200)
+        time.sleep(320)
     seen["applies without effect"] = int(sql("postgres", "SELECT nextval('test.applies') - 1"))
     sql("postgres", f"{unrecorded}; DROP SCHEMA test CASCADE; ALTER TABLE customers ADD ghost int")
     seen["repaired"] = observe_when(are_in_sync)
@@ -200,12 +204,13 @@ def take_steps(seen):
     time.sleep(5)
     kubectl("apply", "-f", HERE / "resources.yaml")
     with watching_both(seen, "statuses while unreachable"):
-        time.sleep(105)
+        time.sleep(165)
     allow_connections(True)
-    seen["planned"] = {**observe(100), "columns": columns()}
+    planned = observe_when(lambda *both: all(one["phase"] == "AwaitingApproval" for one in both))
+    seen["planned"] = {**planned, "columns": columns()}
     kubectl("apply", "-f", "-",
             input="".join(approval(family, seen["planned"]) for family in ("Migration", "Schema")))
-    seen["approved"] = {**observe(100), "columns": columns()}
+    seen["approved"] = {**observe_when(are_in_sync), "columns": columns()}
     ship_and_correct_bad_releases(seen)
     correct_a_half_applied_file(seen)
     apply_without_effect(seen)

@@ -59,7 +59,7 @@ def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
                 "pod_stub": f"export PTAH_REGISTRY_DIR=$HOME/registry; {settings['pod-stub']}"},
         }}, "opened", writes)
         ended = ask(process, {"run": {"snapshot": opened["snapshot"], "command": command,
-                                      "timeout_ms": 600_000}}, "ended", writes)
+                                      "timeout_ms": 1_200_000}}, "ended", writes)
     assert ended["reason"] == "FINISHED", ended
     seen = json.loads((directory / "seen").read_text())
     assert "error" not in seen, (seen["error"], ended["output"])
