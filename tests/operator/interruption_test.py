@@ -159,6 +159,7 @@ def test_a_unique_index_holds_after_the_repair_of_its_failed_build(runner):
         ask(REMOVE_ROW.replace("VERSION", "1"))
         assert ask(FIND_FILE) == "1", "a session without the lock repairs nothing"
         wait_until(lambda: ask(TAKE_LOCK) == "t")
+        ask("SET session_replication_role = replica;")  # The ledger would write first.
         ask(DROP_INDEX.replace("INDEX_NAME", ask(FIND_INDEX)))
         ask(REMOVE_ROW.replace("VERSION", ask(FIND_FILE)))
     runner.assert_run(runner.perform("migration-apply"), "applied", [1])
