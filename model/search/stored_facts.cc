@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/fields.h"
+#include "lifecycle/api/names.h"
 #include "model/scenarios/setup.h"
 
 namespace model {
@@ -70,12 +71,12 @@ std::string Masked(absl::string_view text, std::vector<std::string>* names = nul
   return masked;
 }
 
-// Whether the field only tells how or when the status of a condition came about.
-bool ExplainsCondition(const google::protobuf::Message& message, const api::Field& field) {
-  if (message.GetDescriptor() != api::Condition::descriptor()) return false;
-  const bool is_false = static_cast<const api::Condition&>(message).status() == "False";
-  return field.json_name == "reason" || field.json_name == "message" ||
-         (is_false && field.json_name == "observedGeneration");
+// Whether it is the condition that says that a failure is over. Only a run with a failure has it.
+bool IsTraceOfAFailure(const google::protobuf::Message& element) {
+  if (element.GetDescriptor() != api::Condition::descriptor()) return false;
+  const auto& condition = static_cast<const api::Condition&>(element);
+  return condition.type() == api::condition::kReconciliationFailed &&
+         condition.status() == api::condition_status::kFalse;
 }
 
 class FactCollector {
@@ -105,8 +106,10 @@ class FactCollector {
   using Message = google::protobuf::Message;
 
   void AddFields(const Message& message, const std::string& prefix) {
+    const bool is_condition = message.GetDescriptor() == api::Condition::descriptor();
     for (const api::Field& field : api::FieldsOf(message.GetDescriptor())) {
-      if (api::IsPresent(message, field) && !ExplainsCondition(message, field))
+      const bool explains = field.json_name == "reason" || field.json_name == "message";
+      if (api::IsPresent(message, field) && !(is_condition && explains))
         AddField(message, field, absl::StrCat(prefix, field.json_name));
     }
   }
@@ -141,6 +144,10 @@ class FactCollector {
         continue;
       }
       const Message& element = reflection.GetRepeatedMessage(message, field.descriptor, at);
+      if (IsTraceOfAFailure(element)) {
+        --counts_[{object_, path}];
+        continue;
+      }
       const std::string selected = absl::StrCat(path, "[", Masked(KeyOfElement(element)), "]");
       facts_.insert({.place = {object_, selected}});
       AddFields(element, selected + ".");

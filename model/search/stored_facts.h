@@ -37,7 +37,7 @@ struct StoredFact {
 
 // Returns the facts of all objects except the Jobs that have a TTL, and their Pods. Of a time or a
 // count that is only shown, just the presence counts. The reason and message of a condition tell
-// how its status came about, so they are left out, like the generation of one that is False.
+// how its status came about, so they are left out. So is a ReconciliationFailed that is False.
 std::set<StoredFact> FactsOfStore(const sim::World& world);
 
 // Replaces each time and generated name with "*".
