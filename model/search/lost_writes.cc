@@ -412,7 +412,10 @@ std::set<FactPlace> LostWrites::PlacesExplainedByDelay(const Trial& trial, const
     for (const int64_t unit_ms : {kShortDelayMs, kLongDelayMs}) {
       const Course delayed = follow(*state, unit_ms);
       if (delayed.end == nullptr) continue;
-      const int64_t delays = (std::abs(faulted.end_ms - prompt.end_ms) + unit_ms - 1) / unit_ms;
+      // A wait may have absorbed a part of the delay.
+      const int64_t left_ms = delayed.end_ms - prompt.end_ms;
+      const int64_t step_ms = left_ms > 0 ? std::min(left_ms, unit_ms) : unit_ms;
+      const int64_t delays = (std::abs(faulted.end_ms - prompt.end_ms) + step_ms - 1) / step_ms;
       places.merge(PlacesWithinDelays({.prompt = prompt.end->facts,
                                        .delayed = delayed.end->facts,
                                        .actual = faulted.end->facts},
