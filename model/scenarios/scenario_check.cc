@@ -483,8 +483,7 @@ class Validator {
     return std::string(1, static_cast<char>('a' + scenario_.others_size()));
   }
   bool IsResource(const std::string& name) const {
-    if (name == "a") return !scenario_.longest_name();
-    return name.size() == 1 && name > "a" && name <= LastResource();
+    return name.size() == 1 && name >= "a" && name <= LastResource();
   }
 
   const Scenario& scenario_;
