@@ -115,6 +115,14 @@ std::vector<WriteDeclaration> DeclaredWrites() {
            .schema = false}};
 }
 
+// Replaces the weak definition, and admits a backup.
+api::AdmissionResponse CallWebhook(const api::Admission& webhook,
+                                   const api::AdmissionRequest& request,
+                                   const api::DirectReader& reader) {
+  if (HasBackup() && request.key.kind == api::Kind::kConfigMap) return {};
+  return webhook.Review(request, reader);
+}
+
 // Replaces the weak definition.
 api::PassResult CallController(const Controller& controller, api::Env& env, api::Memory& memory) {
   MigrationWatcher watcher(env);

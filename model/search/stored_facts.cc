@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/fields.h"
@@ -39,8 +40,10 @@ size_t LengthOfGeneratedName(absl::string_view text) {
   return length;
 }
 
-// Returns the length of the RFC 3339 time at the start of `text`, or 0.
+// Returns the length of the time at the start of `text`, or 0. It is in the format of RFC 3339, or
+// in seconds of the simulated clock, which starts at a million.
 size_t LengthOfTime(absl::string_view text) {
+  if (absl::StartsWith(text, "10") && StartsLike(text, "0000000")) return 7;
   if (!StartsLike(text, "0000-00-00T00:00:00")) return 0;
   return std::min(text.find_first_not_of("0123456789-T:.Z+"), text.size());
 }

@@ -17,6 +17,7 @@ absl::string_view CauseOfConnectionError(absl::string_view message) {
       {"pg_hba.conf", "the server's pg_hba.conf does not admit this connection"},
       {"certificate", "a TLS certificate is missing or was rejected"},
       {"does not exist", "the URL's database or user does not exist"},
+      {"not currently accepting", "the database is not currently accepting connections"},
       {"too many", "the server has too many connections"},
       {"connection slots", "the server has too many connections"},
       {"the database system is", "the server is starting, stopping or recovering"},

@@ -20,6 +20,8 @@ PairScenario PairOf(Scenario::Family family, const std::string& fault, sim::Act 
                                   "from_start: true\nfaults_max: 2\ncombine: EVERYWHERE\n");
   // An artifact that is still to be signed has no earlier release.
   if (act != sim::Act::kSign) text += "earlier_releases: 1\n";
+  if (act == sim::Act::kShipCorrection || act == sim::Act::kRevertRelease)
+    text += "artifacts: [GOOD, FIRST_STATEMENT_FAILS]\n";
   if (family == Scenario::MIGRATION)
     text += "files { version: 1 statements: 1 transactional: true }\n";
 
