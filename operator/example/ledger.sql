@@ -4,7 +4,8 @@ CREATE SCHEMA ledger;
 CREATE TABLE ledger.changes (runs integer, statement text);
 CREATE FUNCTION ledger.count_change() RETURNS event_trigger LANGUAGE plpgsql AS $$
 DECLARE
-  change text := btrim(current_query(), E';\n');
+  -- The runner appends its own statements to a file, on a line that starts with a semicolon.
+  change text := btrim(split_part(current_query(), E'\n; ', 1), E';\n');
 BEGIN
   UPDATE ledger.changes SET runs = runs + 1 WHERE statement = change;
   IF NOT FOUND THEN
