@@ -119,11 +119,12 @@ def test_the_example_loses_its_keys_and_the_fixed_one_does_not(project):
     for line in re.findall(r"^ +((?:BUG|actual|faults) .*)", page, re.MULTILINE):
         assert line in output
     assert "`verify` passes at each convergence point of the reference run" in output
-    assert "[pod/cache-v2-1/redis]" in (project.directory / "report.html").read_text()
+    assert "[pod/cache-v2-1/redis]" not in (project.directory / "report.html").read_text()
     schedule = "schedules/latest/1.schedule"
     assert re.search(r'digest: "sha256:', (project.directory / schedule).read_text())
-    assert "reproduced exactly" in project.stopgap(
-        1, "replay", schedule, "--config=redis.yaml", **NOBODY)
+    replayed = project.stopgap(1, "replay", schedule, "--config=redis.yaml", "--all", **NOBODY)
+    assert "reproduced exactly" in replayed
+    assert "[pod/cache-v2-1/redis]" in replayed
     project.edit(schedule, r' *command: "--with-bug"\n', "")
     project.stopgap(0, "replay", schedule, "--trust", **NOBODY)
 
