@@ -33,7 +33,7 @@ def test_the_seed_selects_the_walks(gate):
 
 
 def test_a_failure_is_shrunk_to_a_schedule_that_contains_its_scenario(gate):
-    output = gate.report(1, "gate --swarm 10 --exchange mark,create --json r.json "
+    output = gate.report(1, "gate --swarm 10 --seed 2 --exchange mark,create --json r.json "
                          "--junit r.xml --sarif r.sarif --html r.html")
     assert re.search(r"verdict: unreadable in \d+ of 10 walks", output)
     schedule = (gate.directory / "schedules/latest/1.schedule").read_text()

@@ -97,6 +97,19 @@ def _build_tags(file: pathlib.Path) -> str:
     return ",".join(re.findall(r"(?<![!\w.])[\w.]+", constraint[1])) if constraint else ""
 
 
+def _in_module(output: str, module: pathlib.Path) -> str:
+    """Go's cache repeats a finding with the path at which an equal package was first checked."""
+    def moved(finding: re.Match[str]) -> str:
+        file = pathlib.Path(os.path.normpath(module / finding["path"]))
+        if file.is_relative_to(module):
+            return finding[0]
+        suffixes = (pathlib.Path(*file.parts[start:]) for start in range(1, len(file.parts)))
+        own = next((one for one in suffixes if (module / one).is_file()), file)
+        return finding[0].replace(finding["path"], str(own), 1)
+
+    return FINDING.sub(moved, output)
+
+
 def vet_and_staticcheck(root: pathlib.Path, paths: Sequence[str]) -> str:
     """Analyzes the packages of `paths`, each in its own module and with the file's build tags."""
     findings = []
@@ -114,7 +127,8 @@ def vet_and_staticcheck(root: pathlib.Path, paths: Sequence[str]) -> str:
             vet.append(f"-toolexec='{TREE}/tools/lint/go_vet_filter'")
         for linter in (vet, ["tool", f"-modfile={TREE}/tools/lint/staticcheck.mod", "staticcheck"]):
             output = _run([TREE / "tools/go", *linter, f"-tags={tags}", *sorted(names)], module)
-            findings += _findings_in(paths, re.sub(r"(?m)^# .*\n", "", output), root, module)
+            output = _in_module(re.sub(r"(?m)^# .*\n", "", output), module)
+            findings += _findings_in(paths, output, root, module)
     return _joined(findings)
 
 
