@@ -34,7 +34,7 @@ def sql_at(directory, statement):
 
 
 @contextlib.contextmanager
-def serving(command, home):
+def serving(command, home, stop=signal.SIGQUIT):
     """Runs a server whose socket is in `home`."""
     with running(command, env={**os.environ, "HOME": str(home)},
                  stderr=subprocess.DEVNULL) as server:
@@ -42,7 +42,7 @@ def serving(command, home):
             wait_until(lambda: sql_at(home, "SELECT 1"))
             yield
         finally:
-            server.send_signal(signal.SIGQUIT)
+            server.send_signal(stop)
             server.wait()
 
 
@@ -56,7 +56,9 @@ def pooler(directory, mode):
     # It refuses to run as root.
     owner = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups",
              "--inh-caps=+dac_override", "--ambient-caps=+dac_override"] if os.getuid() == 0 else []
-    return serving([*owner, "/usr/sbin/pgbouncer", directory / "pooler.ini"], directory)
+    # Unlike PostgreSQL, it keeps ignoring SIGQUIT if a shell has started the tests that way.
+    return serving([*owner, "/usr/sbin/pgbouncer", directory / "pooler.ini"], directory,
+                   stop=signal.SIGKILL)
 
 
 def test_a_refused_pooler_keeps_no_setting_and_no_lock(runner):
