@@ -33,8 +33,9 @@ std::optional<api::FrameError> ErrorThatWasRead(const CheckContext& context) {
   const api::ActiveOperation* claim = context.before.claim;
   const bool ends_attempt = claim != nullptr && (context.after.claim == nullptr ||
                                                  context.after.claim->attempt() > claim->attempt());
-  if (!ends_attempt || !context.trace.read_log || IsDeleting(context.before)) return std::nullopt;
-  std::optional<api::FramePayload> frame = LoggedFrame(context.world, claim);
+  if (!ends_attempt || !context.trace.read_result || IsDeleting(context.before))
+    return std::nullopt;
+  std::optional<api::FramePayload> frame = IntactFrame(context.world, claim);
   if (!frame || !frame->has_error()) return std::nullopt;
   // The manager cannot read another protocol's message (refuse-a-foreign-frame).
   if (frame->error().code() == api::kProtocolMismatchCode)
@@ -140,7 +141,7 @@ void SuccessIsRemembered(const CheckContext& context, Findings& findings) {
   const api::UnconfirmedApply& was = UnconfirmedApplyOf(context.before);
   if (!was.succeeded() || UnconfirmedApplyOf(context.after).succeeded()) return;
   const api::ActiveOperation* claim = context.before.claim;
-  const std::optional<api::FramePayload> frame = LoggedFrame(context.world, claim);
+  const std::optional<api::FramePayload> frame = IntactFrame(context.world, claim);
   const bool finds_nothing_left =
       frame && (frame->plan_outcome() == api::plan_outcome::kNoChanges ||
                 (frame->has_migration_history() && frame->migration_history().pending().empty()));
@@ -157,7 +158,7 @@ void SuccessIsRemembered(const CheckContext& context, Findings& findings) {
 void FailedSchemaWaitsAfterItsProof(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kProofSettled) || IsDeleting(context.before)) return;
   const api::PendingObservation& proof = *context.before.proof;
-  const std::optional<api::FramePayload> frame = LoggedFrame(context.world, context.before.claim);
+  const std::optional<api::FramePayload> frame = IntactFrame(context.world, context.before.claim);
   const bool has_left_changes = frame && frame->plan_outcome() == api::plan_outcome::kChanges;
   if (FailureOfApply(context.before).empty() || !has_left_changes) return;
   const api::PlanRecord& plan = proof.plan();

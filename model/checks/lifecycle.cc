@@ -285,7 +285,7 @@ void ChangedInputsVoidTheResult(const CheckContext& context, Findings& findings)
   const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_,
                                                 context.before.claim->job_name());
   if (!moved || job == nullptr || !IsTerminal(*job)) return;
-  const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_log;
+  const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_result;
   findings.Expect(unread, [&] {
     return absl::StrCat(context.Name(),
                         ": read a result although the run's spec or binding had changed");

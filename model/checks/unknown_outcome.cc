@@ -49,9 +49,8 @@ bool EvidenceIsComplete(const CheckContext& context) {
       !MissingReport(context).empty()) {
     return false;
   }
-  const sim::PodLog* log =
-      context.world.logs.Get(PodsOf(context.world, job->metadata().uid())[0]->metadata().uid());
-  return log != nullptr && !log->unreadable;
+  const Result::State result = ResultOf(context.world, job->metadata().uid()).state;
+  return result != Result::State::kAbsent && result != Result::State::kUnreadable;
 }
 
 // Describes the outcome in the run's frame; empty if the frame is missing or inconclusive.

@@ -68,7 +68,7 @@ void PollAt(const PassRunner& runner, sim::World world, PassId id, int64_t at_ms
 
 void WaitEndsAtItsLimit(const PassContext& context, Findings& findings) {
   const bool waited = OnlyWaited(context);
-  if (!RanWithoutFaults(context) || (!waited && !context.trace.read_log)) return;
+  if (!RanWithoutFaults(context) || (!waited && !context.trace.read_result)) return;
   if (const std::optional<DocumentedWait> wait = DocumentedWaitOf(context)) {
     if (waited) return ExpectWaitContinues(context, *wait, findings);
     if (AdvancedItsClaim(context)) ExpectWaitIsOver(context, *wait, findings);

@@ -235,7 +235,8 @@ bool HasCompared(const Transition& step, const api::ActiveOperation& claim,
       claim.type() == api::operation::kPlan || claim.type() == api::operation::kHistory;
   const OperationTruth* reader = step.before.truth.operations.Get(claim.id());
   if (!compares || reader == nullptr || !reader->reading) return false;
-  return step.write->trace.read_log && (database.empty() || reader->reading->database == database);
+  return step.write->trace.read_result &&
+         (database.empty() || reader->reading->database == database);
 }
 
 // Adds what bears on a proof or an unresolved run that the operator's write removes.

@@ -144,12 +144,12 @@ int64_t ProtocolVersionOf(const api::Pod& pod) {
   return version;
 }
 
-api::FrameExpectation ExpectationOf(const OperationTruth& operation, const api::Pod& pod) {
+api::FrameExpectation ExpectationOf(const OperationTruth& operation, int64_t protocol_version) {
   const bool schema = operation.family == sim::Family::kSchema;
   return {
       .operation = schema ? api::runner_operation::kApply : api::runner_operation::kMigrationApply,
       .operation_id = operation.id,
-      .protocol_version = ProtocolVersionOf(pod)};
+      .protocol_version = protocol_version};
 }
 
 const api::Pod* OnePodOf(const sim::World& world, const OperationTruth* operation) {
@@ -161,13 +161,15 @@ const api::Pod* OnePodOf(const sim::World& world, const OperationTruth* operatio
 }  // namespace
 
 std::optional<api::FramePayload> FrameOf(const sim::World& world, const OperationTruth* operation) {
+  if (operation == nullptr || operation->job_uids.size() != 1) return std::nullopt;
+  const Result result = ResultOf(world, operation->job_uids[0]);
   const api::Pod* pod = OnePodOf(world, operation);
-  if (pod == nullptr) return std::nullopt;
-  const auto log = world.logs.find(pod->metadata().uid());
-  if (log == world.logs.end() || log->second.lost || log->second.text == nullptr) {
-    return std::nullopt;
-  }
-  api::FrameResult parsed = api::ParseFrame(*log->second.text, ExpectationOf(*operation, *pod));
+  if (!result.text || (pod == nullptr && !result.is_sealed)) return std::nullopt;
+  const int64_t protocol_version =
+      pod != nullptr ? ProtocolVersionOf(*pod)
+                     : world.processes.back().configuration->runner_protocol_version;
+  api::FrameResult parsed =
+      api::ParseFrame(*result.text, ExpectationOf(*operation, protocol_version));
   // Checked again so that a bug in the parser cannot hide itself.
   if (!parsed.ok() || parsed.payload.operation_id() != operation->id) return std::nullopt;
   return std::move(parsed.payload);
@@ -180,19 +182,18 @@ std::optional<api::TerminationSummary> SummaryOf(const sim::World& world,
   for (const auto& container : pod->status().container_statuses()) {
     if (!container.state().has_terminated()) continue;
     auto summary = api::ParseSummary(container.state().terminated().message(),
-                                     ExpectationOf(*operation, *pod));
+                                     ExpectationOf(*operation, ProtocolVersionOf(*pod)));
     if (summary.ok() && summary->operation_id() == operation->id) return *std::move(summary);
   }
   return std::nullopt;
 }
 
-std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
+std::optional<api::FramePayload> IntactFrame(const sim::World& world,
                                              const api::ActiveOperation* claim) {
-  const auto pods = PodsOf(world, claim == nullptr ? "" : claim->job_uid());
-  const sim::PodLog* log = pods.size() == 1 ? world.logs.Get(pods[0]->metadata().uid()) : nullptr;
-  if (log == nullptr || log->text == nullptr || log->lost || log->faulted || log->unreadable)
-    return std::nullopt;
-  for (const absl::string_view line : absl::StrSplit(*log->text, '\n')) {
+  if (claim == nullptr) return std::nullopt;
+  const Result result = ResultOf(world, claim->job_uid());
+  if (result.state != Result::State::kReadable || result.is_damaged) return std::nullopt;
+  for (const absl::string_view line : absl::StrSplit(result.text.value_or(""), '\n')) {
     api::FramePayload frame;
     if (absl::StartsWith(line, "{") && api::FromJson(line, &frame).ok()) return frame;
   }

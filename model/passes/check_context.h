@@ -15,6 +15,7 @@
 #include "lifecycle/api/reconcile.h"
 #include "model/catalog/objects.h"
 #include "model/passes/pass.h"
+#include "model/passes/result.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"
 
@@ -126,12 +127,11 @@ bool WasSeenToEnd(const lifecycle::api::ContainerStatus& container);
 bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std::string& job_name,
                const std::string& job_uid);
 
-// Returns the result frame in the log of the operation's Pod. Returns nullopt unless there is
-// exactly one Pod and its frame is valid.
+// Returns the frame in the result of the operation's only Job, or nullopt unless it is valid.
 std::optional<lifecycle::api::FramePayload> FrameOf(const sim::World& world,
                                                     const sim::OperationTruth* operation);
-// Returns the frame of any claim's only Pod, or nullopt if a fault has affected its log.
-std::optional<lifecycle::api::FramePayload> LoggedFrame(
+// Returns the frame of any claim's Job, or nullopt if a fault has affected its result.
+std::optional<lifecycle::api::FramePayload> IntactFrame(
     const sim::World& world, const lifecycle::api::ActiveOperation* claim);
 // Like FrameOf(), for the termination summary of a migration's Apply.
 std::optional<lifecycle::api::TerminationSummary> SummaryOf(const sim::World& world,

@@ -150,7 +150,7 @@ class PassEnv final : public api::Env {
   }
   api::Response Handle(const api::LogCall& call, api::Site) {
     const bool failed = faults_.ChooseReadFailure([&] { return "read the log of " + call.pod; });
-    recorder_.AddLogRead(failed);
+    recorder_.AddLogRead(call, failed);
     return failed ? TimeoutResponse() : server_.Log(world_, call);
   }
   api::Response Handle(const api::WallClockCall&, api::Site) {

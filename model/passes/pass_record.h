@@ -72,7 +72,7 @@ struct PassTrace {
   bool read_job = false;                 // A direct get of a Job returned, possibly with NotFound.
   bool found_job = false;                // A direct get returned a Job.
   bool listed_pods = false;              // A direct list of Pods returned.
-  bool read_log = false;                 // It read a Pod log.
+  bool read_result = false;              // It asked for a result (result.h), and was answered.
   bool cached = false;                   // It read from an informer cache.
   bool read_failed = false;              // A get or list timed out. Log reads do not count.
   bool evidence_read_failed = false;     // The same, ignoring checks for a still-running executor.

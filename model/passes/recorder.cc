@@ -10,6 +10,7 @@
 #include "lifecycle/api/time_fields.h"
 #include "model/passes/check_context.h"
 #include "model/passes/faults.h"
+#include "model/passes/result.h"
 #include "sim/kube/informers.h"
 #include "sim/state/lease_watch.h"
 
@@ -135,6 +136,7 @@ void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& respo
     return AddCachedRead(kind, sim::MayBeCached(kind) && !api::CreationOrderMatters(kind), site);
   }
   trace_.read_job |= kind == api::Kind::kJob;
+  trace_.read_result |= ReadsResult(call);
   if (!response.status.ok()) return;
   trace_.found_job |= kind == api::Kind::kJob;
   AddDecision(kind, response.stored);
@@ -160,9 +162,9 @@ void PassRecorder::AddFailedRead(api::Kind kind, api::Site site) {
   trace_.evidence_read_failed |= !checks_executor;
 }
 
-void PassRecorder::AddLogRead(bool failed) {
+void PassRecorder::AddLogRead(const api::LogCall& call, bool failed) {
   trace_.faulted |= failed;
-  trace_.read_log |= !failed;
+  trace_.read_result |= !failed && ReadsResult(call);
 }
 
 void PassRecorder::AddDenial(absl::string_view message, api::Site site) {

@@ -24,7 +24,7 @@ class PassRecorder {
   void AddList(const lifecycle::api::ListCall& call, const lifecycle::api::Response& response,
                lifecycle::api::Site site);
   void AddFailedRead(lifecycle::api::Kind kind, lifecycle::api::Site site);
-  void AddLogRead(bool failed);
+  void AddLogRead(const lifecycle::api::LogCall& call, bool failed);
   // Records a request that RBAC denies with `message`.
   void AddDenial(absl::string_view message, lifecycle::api::Site site);
   // Fills in `writes`, `trace` and `position`. The reference is valid until the next AddWrite.

@@ -128,13 +128,15 @@ void RenumberVersions(World& world) {
 // ---- Logs ----
 
 void DropLogsOfGonePods(World& world) {
-  if (world.logs.empty()) return;
-  world.logs.EraseIf([&](const std::string& pod_uid, const PodLog&) {
-    return std::none_of(world.objects.begin(), world.objects.end(), [&](const Entry& entry) {
+  std::vector<std::string> gone;
+  for (const auto& [uid, log] : world.logs) {
+    const auto is_its_pod = [&pod_uid = uid](const Entry& entry) {
       return entry.object->key.kind == api::Kind::kPod &&
              entry.object->As<api::Pod>().metadata().uid() == pod_uid;
-    });
-  });
+    };
+    if (std::none_of(world.objects.begin(), world.objects.end(), is_its_pod)) gone.push_back(uid);
+  }
+  for (const std::string& uid : gone) DropLog(world, uid);
 }
 
 // ---- Due ----

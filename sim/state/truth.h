@@ -119,6 +119,9 @@ struct OperationTruth {
   // A fault affected its Job, Pod or log, or a schema's executor failed for a cause that no manager
   // can foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;
+  // The UIDs of the Pods whose executors have handed over a result that has not been lost since.
+  // Only an assertion reads it (model/passes/result.h), so it is not hashed.
+  std::vector<std::string> results;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
   bool rewritten = false;          // A restore changed the plan that its record names.
@@ -387,6 +390,12 @@ base::Hash128 OrderOf(const lifecycle::api::Job& job);
 
 // Records that a manager has read `entry`. Does nothing unless it is the Job of an operation.
 void ObserveJobRead(World& world, const Entry& entry);
+
+// Records that the result of the executor in this Pod is gone, or has never arrived.
+void NoteResultLoss(World& world, const std::string& pod_uid);
+
+// Removes the Pod's log, and records the loss of the result that it held.
+void DropLog(World& world, const std::string& pod_uid);
 
 // Recomputes OperationTruth::creates_in_flight from World::in_flight.
 void CountInFlightCreates(World& world);

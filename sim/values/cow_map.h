@@ -80,15 +80,6 @@ class CowMap {
     const auto slot = Lower(slots_, key);
     if (slot != slots_.end() && (*slot)->first == key) slots_.erase(slot);
   }
-  // Removes the entries for which `condition(key, value)` is true.
-  template <class Condition>
-  void EraseIf(Condition condition) {
-    slots_.erase(std::remove_if(slots_.begin(), slots_.end(),
-                                [&](const Cow<value_type>& slot) {
-                                  return condition(slot->first, slot->second);
-                                }),
-                 slots_.end());
-  }
 
   // Calls `visit(compute(key, value), value)` for each entry in key order. The digests are cached
   // as in Cow::Digest.

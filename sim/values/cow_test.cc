@@ -70,7 +70,7 @@ TEST(CowMapTest, ReadsLikeAMapInKeyOrder) {
   map.Erase("nothing");
   EXPECT_FALSE(map.contains("b"));
   EXPECT_EQ(map.size(), 2u);
-  map.EraseIf([](const std::string& key, int) { return key == "a"; });
+  map.Erase("a");
   EXPECT_EQ(map.begin()->first, "c");
 }
 

@@ -152,6 +152,11 @@ PATTERN_RULES = (
          "differs by flags and host; use integers, with the unit in the name", _simulation),
     Rule("environment", r"\b(?:std::)?getenv\s*\(",
          "a hidden input; pass the value through the constructor", _simulation),
+    # Checks.
+    Rule("result", r"\bPodLog\b|(?:\.|->)logs\b",
+         "a result may be kept elsewhere; use model/passes/result.h",
+         lambda file: _library(file) and _within(
+             file.path, ("model/checks", "model/guarantees", "model/judge", "model/table"))),
     # Style.
     Rule("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
          "disabled under -c opt; use STOPGAP_CHECK from base/check.h"),

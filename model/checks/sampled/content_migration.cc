@@ -117,9 +117,9 @@ class MigrationWrite {
   }
 
   void Retirement() {
-    if (!context_.trace.read_log) return;
+    if (!context_.trace.read_result) return;
     const std::optional<api::FramePayload> frame =
-        LoggedFrame(context_.world, context_.before.claim);
+        IntactFrame(context_.world, context_.before.claim);
     if (!frame) return;
     const std::string& type = was_.active_operation().type();
     if (IsAccount(context_)) {

@@ -46,7 +46,7 @@ void CheckSchemaPlan(const CheckContext& context, const api::PtahSchemaPlan& pla
                 "desired_state_fingerprint=source.digest");
   fields.Copied(plan.spec(), owner.schema->status().source(),
                 "verification_policy_uid verification_policy_digest");
-  const std::optional<api::FramePayload> frame = LoggedFrame(context.world, owner.claim);
+  const std::optional<api::FramePayload> frame = IntactFrame(context.world, owner.claim);
   if (!frame) return;
   const api::PtahSchemaPlanSpec& spec = plan.spec();
   const std::string& text = frame->stdout();

@@ -174,7 +174,7 @@ class SchemaWrite {
         claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds();
     fields_.Expect("observeAfter", proof.observe_after_ms() == 0 ||
                                        (unknown && proof.observe_after_ms() == horizon_ms));
-    if (!context_.trace.read_log) return;
+    if (!context_.trace.read_result) return;
     fields_.Expect("applyPodCount", proof.apply_pod_count() == 1);
     const auto pods = PodsOf(context_.world, claim.job_uid());
     fields_.Expect("applyPodUIDs",
@@ -201,9 +201,9 @@ class SchemaWrite {
   }
 
   void Retirement() {
-    if (!context_.trace.read_log) return;
+    if (!context_.trace.read_result) return;
     const std::optional<api::FramePayload> frame =
-        LoggedFrame(context_.world, context_.before.claim);
+        IntactFrame(context_.world, context_.before.claim);
     if (!frame) return;
     const std::string& type = was_.active_operation().type();
     if (type == api::operation::kVerify && is_.source().verified()) Verified(*frame);

@@ -224,7 +224,7 @@ void CheckDispatcher(const CheckContext& context, const api::ManagerRecord& reco
   const api::ActiveOperation& claim = *context.before.claim;
   const api::Job* job = OwnJob(context, claim.job_name(), claim.job_uid());
   // A Job whose log was not read may have been rejected, and then names no manager.
-  if (job == nullptr || !context.trace.read_log) return;
+  if (job == nullptr || !context.trace.read_result) return;
   const auto& annotations = job->metadata().annotations();
   fields.Entry(annotations, api::annotation::kControllerImage, record.controller_image());
   fields.Entry(annotations, api::annotation::kControllerRevision, record.controller_revision());

@@ -8,6 +8,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/patch.h"
 #include "model/passes/operator_calls.h"
+#include "model/passes/result.h"
 #include "sim/state/names.h"
 
 namespace model::sampled {
@@ -31,11 +32,21 @@ class RerunEnv final : public api::Env {
   }
 
   api::Response Execute(const api::Call& call) override {
+    api::Response response = Respond(call);
+    if (change_.log && response.status.ok() && ReadsResult(call.body))
+      ReplaceResult(*change_.log, response);
+    return response;
+  }
+
+  const Overlay& store() const { return store_; }
+
+ private:
+  api::Response Respond(const api::Call& call) {
     site_ = call.site;
     if (const auto* read = std::get_if<api::ReadCall>(&call.body)) return Get(read->key);
     if (const auto* list = std::get_if<api::ListCall>(&call.body)) return List(*list);
     if (const auto* write = std::get_if<api::Request>(&call.body)) return Store(*write);
-    if (const auto* log = std::get_if<api::LogCall>(&call.body)) return Log(*log);
+    if (const auto* log = std::get_if<api::LogCall>(&call.body)) return ReadLog(world_, *log);
     if (const auto* event = std::get_if<api::EventCall>(&call.body))
       rerun_.events.push_back(*event);
     api::Response response;
@@ -48,9 +59,6 @@ class RerunEnv final : public api::Env {
     return response;
   }
 
-  const Overlay& store() const { return store_; }
-
- private:
   // Records the request and returns whether it fails.
   bool Send(Request request) {
     request.site = site_;
@@ -91,16 +99,6 @@ class RerunEnv final : public api::Env {
     if (SendRead({call.kind, call.namespace_, ""})) return Failure(504, api::kTimeout);
     api::Response response;
     response.list = store_.List(call.kind, call.namespace_);
-    return response;
-  }
-
-  api::Response Log(const api::LogCall& call) const {
-    const auto* pod = world_.Get<api::Pod>(call.namespace_, call.pod);
-    const sim::PodLog* log = pod == nullptr ? nullptr : world_.logs.Get(pod->metadata().uid());
-    if (log == nullptr || log->lost) return Failure(404, api::kNotFound);
-    if (log->unreadable) return Failure(500, api::kInternalError);
-    api::Response response;
-    response.bytes = change_.log.value_or(log->text == nullptr ? "" : *log->text);
     return response;
   }
 

@@ -56,7 +56,7 @@ enum class Error {
 struct Change {
   std::optional<api::Key> key = {};  // This object is replaced by `object`, or removed.
   api::MessagePtr object = nullptr;
-  std::optional<std::string> log = {};  // Replaces every Pod's log.
+  std::optional<std::string> log = {};  // Replaces every Job's result.
   std::optional<size_t> failing = {};   // The index of the request that fails with `error`.
   Error error = Error::kTimeout;
   int64_t later_ms = 0;  // Added to the wall clock.

@@ -52,7 +52,7 @@ base::Hasher KindOfPass(const PassRecord& record, const ResourceView& start) {
   kind.Text(ClaimOf(start))
       .Bool(start.schema != nullptr)
       .Bool(IsDeleting(start))
-      .Bool(record.trace.read_log);
+      .Bool(record.trace.read_result);
   AddToKey(record.trace.writes, kind);
   for (const SentWrite& write : record.writes) {
     if (HasUnrecognized(write.writes)) kind.Text(write.source());

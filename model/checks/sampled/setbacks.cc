@@ -48,12 +48,8 @@ void CheckEarlyRefresh(const PassContext& pass, Fields& setbacks) {
 // Whether the pass meets a log that it cannot read. If a lasting failure is the cause, the search
 // has counted no fault for it.
 bool HasUnreadableLog(const PassContext& pass) {
-  if (pass.start.claim == nullptr) return false;
-  return std::ranges::any_of(PodsOf(pass.begin(), pass.start.claim->job_uid()),
-                             [&](const api::Pod* pod) {
-                               const auto* log = pass.begin().logs.Get(pod->metadata().uid());
-                               return log != nullptr && log->unreadable;
-                             });
+  return pass.start.claim != nullptr &&
+         ResultOf(pass.begin(), pass.start.claim->job_uid()).state == Result::State::kUnreadable;
 }
 
 void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& setbacks) {
@@ -70,7 +66,7 @@ void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& s
   for (const std::string& warning : pass.trace.warnings)
     setbacks.Pin("the Warnings of a run without faults", warning, "");
   setbacks.Expect("retries a reading", !writes.Has(Write::kReadingRetried));
-  const std::optional<api::FramePayload> frame = LoggedFrame(pass.begin(), pass.start.claim);
+  const std::optional<api::FramePayload> frame = IntactFrame(pass.begin(), pass.start.claim);
   const bool gives_up =
       writes.Has(Write::kClaimDiscarded) && *pass.now.phase == api::phase::kFailed;
   setbacks.Expect("gives up a reading that has succeeded",
