@@ -10,7 +10,13 @@
 
 namespace gate {
 
-// debug.gdb stops in the first Reconcile after this call. A replay has made many before it.
+// This file has no debug information, so gdb can read a global but no argument.
+extern "C" {
+volatile model::EntryFunction stopgap_chosen_entry = nullptr;
+}
+
+// debug.gdb stops in the first call of `stopgap_chosen_entry` after this one. A replay has made
+// many before it.
 [[gnu::noinline]] void BeforeTheChosenPass() { std::fflush(stdout); }
 
 namespace {
@@ -77,13 +83,15 @@ absl::Status RunPassForDebugger(const model::LoadedScenario& scenario,
                                 const engine::ScheduleFile& file, const model::ReplayResult& result,
                                 std::optional<int> step) {
   const model::ChosenPass chosen = step ? model::ChosenPass{*step} : SuspectPassOf(result);
-  return model::RerunPass(scenario, file, chosen, [&](int found, const std::string& label) {
-    if (step && found != *step) std::printf("\nstep %d is no pass of the manager", *step);
-    std::printf("\nstopping %s step %d: %s\n",
-                chosen.after_restart.empty() ? "at" : "in a manager that restarts after", found,
-                label.c_str());
-    BeforeTheChosenPass();
-  });
+  return model::RerunPass(
+      scenario, file, chosen, [&](int found, const std::string& label, model::EntryFunction run) {
+        if (step && found != *step) std::printf("\nstep %d is no pass of the manager", *step);
+        std::printf("\nstopping %s step %d: %s\n",
+                    chosen.after_restart.empty() ? "at" : "in a manager that restarts after", found,
+                    label.c_str());
+        stopgap_chosen_entry = run;
+        BeforeTheChosenPass();
+      });
 }
 
 }  // namespace gate

@@ -12,17 +12,16 @@ document message
 Prints the fields of an API object, as in `message pass.status()`.
 end
 
-break lifecycle::schema::SchemaReconciler::Reconcile
-break lifecycle::migration::MigrationReconciler::Reconcile
-disable 1 2
-commands 1 2
-  disable 1 2
-end
-
 break gate::BeforeTheChosenPass
 commands
   silent
-  enable 1 2
+  tbreak *(*(void **) &stopgap_chosen_entry)
+  # At that address, the function has not stored its arguments yet.
+  commands
+    silent
+    next
+    frame
+  end
   continue
 end
 

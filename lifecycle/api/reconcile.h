@@ -1,5 +1,4 @@
-// The Reconciler interface and its result, modeled on controller-runtime. A pass is one Reconcile
-// call.
+// The result of a pass, modeled on controller-runtime. A pass is one Reconcile call.
 //
 // See: docs/lifecycle/objects.md#watches.
 
@@ -37,14 +36,6 @@ struct PassResult {
     return {absl::OkStatus(), ms, site};
   }
   static PassResult Error(absl::Status status) { return {std::move(status), std::nullopt}; }
-};
-
-// A controller for one resource kind.
-class Reconciler {
- public:
-  virtual ~Reconciler() = default;
-  // Runs one pass for the named resource, which may no longer exist.
-  virtual PassResult Reconcile(const std::string& namespace_, const std::string& name) = 0;
 };
 
 }  // namespace lifecycle::api

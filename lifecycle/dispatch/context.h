@@ -1,6 +1,6 @@
 // Context bundles the per-process dependencies of a pass (one Reconcile call).
 //
-// A Reconciler creates one and passes it by reference. Data about the resource being reconciled is
+// Each call of an entry point gets one. Data about the resource being reconciled is
 // passed separately.
 //
 // See: docs/internals/design.md.

@@ -92,16 +92,17 @@ PassResult InOrder(Pass& pass) {
 
 }  // namespace
 
-PassResult MigrationReconciler::Reconcile(const std::string& namespace_, const std::string& name) {
-  context_.client.Journal("read-the-resource");
-  auto resource = context_.client.Get<api::PtahMigration>(namespace_, name);
+PassResult Reconcile(const dispatch::Context& context, const api::Input& input) {
+  context.client.Journal("read-the-resource");
+  auto resource =
+      context.client.Get<api::PtahMigration>(input.resource.namespace_, input.resource.name);
   if (!resource.ok()) {
     return api::IsNotFound(resource.status()) ? PassResult::Done()
                                               : PassResult::Error(resource.status());
   }
-  Pass pass(context_, *std::move(resource));
-  dispatch::ForgetOtherClaims(pass.metadata(), pass.claim().id(), context_.memory);
-  return dispatch::ReportRefusal(InOrder(pass), pass.key(), context_.client);
+  Pass pass(context, *std::move(resource));
+  dispatch::ForgetOtherClaims(pass.metadata(), pass.claim().id(), context.memory);
+  return dispatch::ReportRefusal(InOrder(pass), pass.key(), context.client);
 }
 
 }  // namespace lifecycle::migration

@@ -142,25 +142,24 @@ PassResult RunPass(Pass& pass) {
 
 }  // namespace
 
-PassResult SchemaReconciler::Reconcile(const std::string& namespace_, const std::string& name) {
-  context_.client.Journal("read-the-resource");
+PassResult Reconcile(const dispatch::Context& context, const api::Input& input) {
+  context.client.Journal("read-the-resource");
   absl::StatusOr<api::Stored<api::PtahSchema>> schema =
-      context_.client.Get<api::PtahSchema>(namespace_, name);
+      context.client.Get<api::PtahSchema>(input.resource.namespace_, input.resource.name);
   if (!schema.ok()) {
     return api::IsNotFound(schema.status()) ? PassResult::Done()
                                             : PassResult::Error(schema.status());
   }
-  context_.client.Journal("fence-first");
-  context_.client.Journal("refuse-newer-state");
-  const absl::Status supported = dispatch::FencePass(**schema, context_);
+  context.client.Journal("fence-first");
+  context.client.Journal("refuse-newer-state");
+  const absl::Status supported = dispatch::FencePass(**schema, context);
   if (!supported.ok()) {
-    return dispatch::ReportRefusal(PassResult::Error(supported),
-                                   {api::Kind::kPtahSchema, namespace_, name}, context_.client);
+    return dispatch::ReportRefusal(PassResult::Error(supported), input.resource, context.client);
   }
-  Pass pass(context_, *std::move(schema));
+  Pass pass(context, *std::move(schema));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.status().active_operation().id(),
-                              context_.memory);
-  return dispatch::ReportRefusal(RunPass(pass), pass.key(), context_.client);
+                              context.memory);
+  return dispatch::ReportRefusal(RunPass(pass), pass.key(), context.client);
 }
 
 }  // namespace lifecycle::schema

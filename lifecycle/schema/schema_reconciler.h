@@ -9,31 +9,13 @@
 #ifndef LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_
 #define LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_
 
-#include <string>
-
-#include "lifecycle/api/client.h"
-#include "lifecycle/api/configuration.h"
-#include "lifecycle/api/memory.h"
-#include "lifecycle/api/reconcile.h"
-#include "lifecycle/api/timing.h"
+#include "lifecycle/api/entry.h"
 #include "lifecycle/dispatch/context.h"
-#include "lifecycle/dispatch/design.h"
 
 namespace lifecycle::schema {
 
-class SchemaReconciler final : public api::Reconciler {
- public:
-  // All arguments must outlive the reconciler, which has no mutable state of its own.
-  SchemaReconciler(api::Client& client, api::Memory& memory,
-                   const api::Configuration& configuration, const api::Timing& timing,
-                   const dispatch::Design& design)
-      : context_{client, memory, configuration, timing, design} {}
-
-  api::PassResult Reconcile(const std::string& namespace_, const std::string& name) override;
-
- private:
-  dispatch::Context context_;
-};
+// Runs one pass for a PtahSchema, which may no longer exist.
+api::PassResult Reconcile(const dispatch::Context& context, const api::Input& input);
 
 }  // namespace lifecycle::schema
 

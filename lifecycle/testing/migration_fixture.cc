@@ -126,8 +126,8 @@ void MigrationFixture::SeedApproval() {
 
 api::PassResult MigrationFixture::Pass() {
   api::Client client(store, configuration.user);
-  MigrationReconciler reconciler(client, memory, configuration, timing, design);
-  return reconciler.Reconcile(kNamespace, "m");
+  return migration::Reconcile({client, memory, configuration, timing, design},
+                              {{api::Kind::kPtahMigration, kNamespace, "m"}});
 }
 
 void MigrationFixture::PassUntilRecorded() {

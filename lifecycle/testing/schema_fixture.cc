@@ -142,8 +142,8 @@ SchemaFixture::SchemaFixture(const char* policy) {
 
 api::PassResult SchemaFixture::Pass() {
   api::Client client(env, configuration.user);
-  SchemaReconciler reconciler(client, memory, configuration, timing, design);
-  const api::PassResult result = reconciler.Reconcile(kNamespace, kName);
+  const api::PassResult result = schema::Reconcile({client, memory, configuration, timing, design},
+                                                   {{api::Kind::kPtahSchema, kNamespace, kName}});
   if (!result.status.ok()) ++failed_passes;
   const int64_t waited_ms = result.requeue_after_ms.value_or(0);
   env.wall_ms += waited_ms;

@@ -535,7 +535,7 @@ bool IsDueNow(const sim::World& world, const api::Key& resource) {
   for (const sim::Process& process : world.processes) {
     for (const sim::Work& work : process.work) {
       const bool is_due = work.due.when == sim::Due::When::kNow || work.paused != nullptr;
-      if (process.running && work.resource == resource && is_due) {
+      if (process.running && work.Reconciles() && work.resource == resource && is_due) {
         return true;
       }
     }

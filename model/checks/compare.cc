@@ -63,6 +63,7 @@ void Comparer::Scramble(const sim::World& world, Findings& findings) {
     const sim::World fresh = Stopped(world, process, digest_);
     const sim::World scrambled = Scrambled(fresh, interner_);
     for (size_t work = 0; work < fresh.processes[process].work.size(); ++work) {
+      if (!fresh.processes[process].work[work].Reconciles()) continue;
       const Conclusion original = ConclusionOf(runner_, fresh, {process, work});
       const Conclusion other = ConclusionOf(runner_, scrambled, {process, work});
       findings.For("phases-decide-nothing").Expect(original == other, [&] {

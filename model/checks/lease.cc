@@ -416,7 +416,7 @@ bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {
   const sim::Process& process = trace.start->processes[trace.id.process];
-  const auto& observations = process.MemoryOf(trace.resource)->leases;
+  const auto& observations = process.MemoryOf(trace.id.work)->leases;
   const auto found = observations.find(lease.metadata().name());
   const sim::Entry* stored = trace.start->Find(api::KeyOf(lease));
   if (found == observations.end() || stored == nullptr) return false;

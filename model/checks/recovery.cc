@@ -192,13 +192,16 @@ bool IsOutOfScope(const sim::World& world, const ResourceView& view, int operati
          *view.phase != api::phase::kVerifyingHistory && *view.phase != api::phase::kReading;
 }
 
-// Whether a pass is paused. Its remaining writes are part of the scenario.
-bool HasPausedPass(const sim::World& world) {
-  return std::any_of(world.processes.begin(), world.processes.end(), [](const auto& process) {
-    return process.running &&
-           std::any_of(process.work.begin(), process.work.end(),
-                       [](const sim::Work& work) { return work.paused != nullptr; });
-  });
+// Whether a pass is paused, or an entry point other than a reconciler is due. Their writes are part
+// of the scenario.
+bool HasUnfinishedWork(const sim::World& world) {
+  for (const sim::Process& process : world.processes) {
+    for (const sim::Work& work : process.work) {
+      const bool counts = work.paused != nullptr || !work.Reconciles();
+      if (counts && sim::IsDue(world, process, work)) return true;
+    }
+  }
+  return false;
 }
 
 // An executor that ended on a lost node is finished, although its Pod remains until deleted.
@@ -213,7 +216,7 @@ bool HasEnded(const sim::World& world, int operations, Readings readings) {
   if (world.truth.apply_claims > operations) return true;
   if (world.truth.replanning != sim::Replanning::kNotFollowed)
     return world.truth.replanning == sim::Replanning::kOver;
-  if (AccountOpen(world) || HasPausedPass(world)) return false;
+  if (AccountOpen(world) || HasUnfinishedWork(world)) return false;
   bool put_away = true;
   bool any = false;
   for (const sim::Entry& entry : world.objects) {

@@ -85,6 +85,7 @@ void SkippedPollsKeepTheLimit(const StepContext& step, Findings& findings) {
   if (until_ms == world.now_ms) return;
   const int64_t last_ms = std::max(world.now_ms, until_ms - kPollResolutionMs);
   for (const PassId id : ParkedPolls(world)) {
+    if (!world.processes[id.process].work[id.work].Reconciles()) continue;
     std::optional<DocumentedWait> wait;
     PollAt(step.runner, world, id, last_ms, [&](const PassContext& context) {
       if (OnlyWaited(context)) wait = DocumentedWaitOf(context);

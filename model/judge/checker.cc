@@ -13,19 +13,31 @@
 namespace model {
 namespace {
 
-// Runs the checks that all properties have in their member `kHooks`.
+template <class Context>
+struct PlacedHook {
+  Property property;
+  size_t position;  // In HookNamesOf().
+  Hook<Context> hook;
+};
+
+// Runs the checks that all properties have in their member `kHooks`. `trace` is null unless they
+// are about a call of an entry point.
 template <auto kHooks, class Context>
-void RunHooks(const Context& context, const Findings& findings) {
+void RunHooks(const Context& context, const Findings& findings, const PassTrace* trace = nullptr) {
   static const auto& hooks = *new auto([] {
-    std::vector<std::pair<Property, typename Hooks<Context>::value_type>> all;
+    std::vector<PlacedHook<Context>> all;
     for (const PropertyInfo& info : Properties()) {
-      for (const auto hook : info.*kHooks) all.emplace_back(PropertyNamed(info.name), hook);
+      size_t position = FirstHookOf(info, &(info.*kHooks));
+      for (const auto hook : info.*kHooks)
+        all.push_back({PropertyNamed(info.name), position++, hook});
     }
     return all;
   }());
-  for (const auto& [property, hook] : hooks) {
-    Findings own = findings.For(property);
-    hook(context, own);
+  const bool is_of_a_handler = trace != nullptr && !trace->Reconciles();
+  for (const auto& [property, position, hook] : hooks) {
+    if (is_of_a_handler && hook.only == Scope::kReconcilers) continue;
+    Findings own = findings.ForHook(property, position);
+    hook.check(context, own);
   }
 }
 
@@ -33,7 +45,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckContext context = ContextOfWrite(write);
   if (write.stored || write.fault == WriteFault::kLate)
     Judge(guarantees::TransitionOf(write), findings);
-  RunHooks<&PropertyInfo::at_request>(context, findings);
+  RunHooks<&PropertyInfo::at_request>(context, findings, &write.trace);
   if (!write.stored) return;
   if (sim::PrunedFields(context.world).empty()) {
     context.undeclared =
@@ -41,9 +53,9 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   }
   // The webhook admits a Job by the state at the write, so a pause of the pass excuses nothing.
   RunHooks<&PropertyInfo::at_write>(
-      context, IsJobCreate(write.request) ? findings.Through(nullptr) : findings);
+      context, IsJobCreate(write.request) ? findings.Through(nullptr) : findings, &write.trace);
   if (context.before.key != nullptr && context.after.key != nullptr)
-    RunHooks<&PropertyInfo::at_change>(context, findings);
+    RunHooks<&PropertyInfo::at_change>(context, findings, &write.trace);
 }
 
 CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
@@ -53,7 +65,8 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
     Findings at_write = findings.At(write.position);
     const bool is_fault_free = at_write.faults() == 0 && !options.probe;
     for (CheckedVerdict& one : VerdictsOf(write)) {
-      RunHooks<&PropertyInfo::at_verdict>(VerdictContext{one, write, is_fault_free}, at_write);
+      RunHooks<&PropertyInfo::at_verdict>(VerdictContext{one, write, is_fault_free}, at_write,
+                                          &write.trace);
       checked.verdicts.push_back(std::move(one));
     }
     // The engine would discard findings about a write that an earlier run has covered.
@@ -61,8 +74,8 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
     CheckWrite(write, at_write);
     if (options.comparer != nullptr) options.comparer->OfWrite(write, at_write);
   }
-  RunHooks<&PropertyInfo::of_record>(record, findings);
-  if (!record.result) return checked;
+  RunHooks<&PropertyInfo::of_record>(record, findings, &record.trace);
+  if (!record.result || !record.trace.Reconciles()) return checked;
   const PassContext context = ContextOfPass(record);
   if (context.start.key == nullptr) return checked;
   RunHooks<&PropertyInfo::after_pass>(context, findings);

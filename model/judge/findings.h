@@ -50,6 +50,20 @@ class Findings {
   }
   Findings For(absl::string_view name) const { return For(PropertyNamed(name)); }
 
+  // Returns a copy that also counts the premises of hooks in `counts`, which must outlive it.
+  Findings CountingHooks(HookPremises& counts) const {
+    Findings findings = *this;
+    findings.hook_premises_ = &counts;
+    return findings;
+  }
+  // Like For, for the hook at this position of HookNamesOf().
+  Findings ForHook(Property property, size_t hook) const {
+    Findings findings = For(property);
+    if (hook_premises_ != nullptr)
+      findings.premises_ = &(*hook_premises_)[static_cast<size_t>(property)][hook];
+    return findings;
+  }
+
   // Returns a copy that reports at an earlier position of the run. A Visit ignores positions.
   Findings At(engine::Run::Position position) const {
     Findings findings = *this;
@@ -94,6 +108,7 @@ class Findings {
   }
   // Counts one case to which the property applied.
   void Premise() {
+    if (premises_ != nullptr && (run_ == nullptr || position_.fresh)) ++*premises_;
     const uint32_t number = static_cast<uint32_t>(property_.value());
     if (run_ != nullptr) {
       run_->PremiseAt(position_, number);
@@ -139,6 +154,8 @@ class Findings {
   engine::Visit* visit_ = nullptr;
   engine::Run::Position position_;
   const Filter* filter_ = nullptr;
+  HookPremises* hook_premises_ = nullptr;
+  uint64_t* premises_ = nullptr;  // Of the running hook.
   std::vector<const guarantees::Exemption*>* used_ = nullptr;
 };
 

@@ -14,6 +14,20 @@ namespace {
 
 constexpr char kUnitSeparator[] = "\x1f";
 
+// Calls `visit(name, hooks)` for each member that holds hooks.
+template <class Visit>
+void ForEachMoment(const PropertyInfo& info, Visit visit) {
+  visit("in_state", info.in_state);
+  visit("of_resource", info.of_resource);
+  visit("at_step", info.at_step);
+  visit("at_verdict", info.at_verdict);
+  visit("at_request", info.at_request);
+  visit("at_write", info.at_write);
+  visit("at_change", info.at_change);
+  visit("of_record", info.of_record);
+  visit("after_pass", info.after_pass);
+}
+
 }  // namespace
 
 const std::vector<PropertyInfo>& Properties() {
@@ -24,6 +38,42 @@ const std::vector<PropertyInfo>& Properties() {
     return all;
   }());
   return properties;
+}
+
+std::vector<std::string> HookNamesOf(const PropertyInfo& info) {
+  std::vector<std::string> names;
+  ForEachMoment(info, [&](const char* moment, const auto& hooks) {
+    for (size_t at = 0; at < hooks.size(); ++at)
+      names.push_back(absl::StrCat(moment, "[", at, "]"));
+  });
+  return names;
+}
+
+size_t FirstHookOf(const PropertyInfo& info, const void* hooks) {
+  size_t seen = 0, first = 0;
+  ForEachMoment(info, [&](const char*, const auto& member) {
+    if (&member == hooks) first = seen;
+    seen += member.size();
+  });
+  return first;
+}
+
+std::string ScopeText(const PropertyInfo& info) {
+  size_t all = 0, scoped = 0;
+  ForEachMoment(info, [&](const char*, const auto& hooks) {
+    const bool is_after_pass = static_cast<const void*>(&hooks) == &info.after_pass;
+    for (const auto& hook : hooks) scoped += is_after_pass || hook.only == Scope::kReconcilers;
+    all += hooks.size();
+  });
+  if (scoped == 0) return "";
+  return scoped == all ? "the reconcilers only"
+                       : "every entry point, but in part only the reconcilers";
+}
+
+HookPremises NoHookPremises() {
+  HookPremises counts;
+  for (const PropertyInfo& info : Properties()) counts.emplace_back(HookNamesOf(info).size());
+  return counts;
 }
 
 const PropertyInfo& InfoOf(Property property) {

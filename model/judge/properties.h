@@ -2,7 +2,8 @@
 // checks it, and docs/gate/properties.md is generated from the declarations.
 //
 // A property's premise is the condition under which it applies. Premises are counted, and a full
-// gate fails if one never held, since that property was only vacuously true.
+// gate fails if that of a property or of one of its hooks never held, since that was only vacuously
+// true.
 //
 // See: docs/internals/judging.md.
 
@@ -57,9 +58,22 @@ struct ResourceContext;
 struct StepContext;
 struct VerdictContext;
 
-// The checks of a property at one kind of moment. Their `Findings` report under that property.
+// The entry points to whose calls a hook applies. A forgotten scope raises a false alarm, and skips
+// no check.
+enum class Scope : uint8_t { kEveryEntry, kReconcilers };
+
+// A check of a property at one kind of moment. Its `Findings` report under that property.
 template <class Context>
-using Hooks = std::vector<void (*)(const Context&, Findings&)>;
+struct Hook {
+  // NOLINTNEXTLINE(google-explicit-constructor): most hooks are only a function.
+  Hook(void (*check)(const Context&, Findings&), Scope only = Scope::kEveryEntry)
+      : check(check), only(only) {}
+
+  void (*check)(const Context&, Findings&);
+  Scope only;
+};
+template <class Context>
+using Hooks = std::vector<Hook<Context>>;
 
 struct PropertyInfo {
   absl::string_view name;  // "one-job-per-claim".
@@ -79,8 +93,20 @@ struct PropertyInfo {
   Hooks<CheckContext> at_write = {};    // For each stored write.
   Hooks<CheckContext> at_change = {};   // For each stored update of the resource itself.
   Hooks<PassRecord> of_record = {};     // When a pass pauses or ends.
-  Hooks<PassContext> after_pass = {};   // When a pass over an existing resource ends.
+  Hooks<PassContext> after_pass = {};   // When a reconciler has seen an existing resource.
 };
+
+// Returns the names of a property's hooks in the order of the members above, such as
+// "at_change[1]".
+std::vector<std::string> HookNamesOf(const PropertyInfo& info);
+// Returns the position among those of `hooks.front()`, where `hooks` is a member of `info`.
+size_t FirstHookOf(const PropertyInfo& info, const void* hooks);
+// Says to which entry points the property's hooks apply, if some apply only to reconcilers.
+std::string ScopeText(const PropertyInfo& info);
+
+// How often the premise of each hook was true, by property and then by hook.
+using HookPremises = std::vector<std::vector<uint64_t>>;
+HookPremises NoHookPremises();
 
 // An index into Properties().
 enum class Property : uint32_t {};

@@ -174,15 +174,11 @@ api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kTime
 sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptions& digest) {
   sim::World stopped = world;
   sim::Process& process = stopped.processes[index];
-  process.memories = {};
+  process.RestartWorkers();
   process.cache = nullptr;
   sim::ForgetRefusals(stopped, process.name);
   process.started_ms = stopped.now_ms;
   process.is_down = process.restarts_slowly;
-  for (sim::Work& work : process.work) {
-    work.due = sim::Due{.when = sim::Due::When::kNow};
-    work.paused = nullptr;
-  }
   sim::EndStep(stopped, digest);
   return stopped;
 }
@@ -193,6 +189,14 @@ bool FaultInjector::ChooseReadFailure(engine::TextFn label) {
     return engine::ChoiceText{label(), option == 0 ? "succeeds" : "times out"};
   });
   injected_transient_fault_ |= picked != 0;
+  return picked != 0;
+}
+
+bool FaultInjector::ChooseLostReply() {
+  if (run_ == nullptr) return false;
+  const uint32_t picked = run_->Choose(2, 1, [](uint32_t option) {
+    return engine::ChoiceText{"the reply", option == 0 ? "arrives" : "is lost"};
+  });
   return picked != 0;
 }
 
@@ -261,8 +265,10 @@ void FaultInjector::OfferCrashes(SentWrite& sent) {
 
 PausePoint FaultInjector::ChoosePause(const SentWrite& sent) {
   if (run_ == nullptr || sent.trace.faulted || options_.pauses_anywhere) return PausePoint::kNone;
-  const bool before = std::any_of(std::begin(kPauseBefore), std::end(kPauseBefore),
-                                  [&](Write write) { return sent.writes.Has(write); });
+  // The reconciler runs beside any other entry point, so each write of that one is a race.
+  const bool before =
+      !sent.trace.Reconciles() || std::any_of(std::begin(kPauseBefore), std::end(kPauseBefore),
+                                              [&](Write write) { return sent.writes.Has(write); });
   if (before && PausesAt(*sent.world_before, sent, "before ")) return PausePoint::kBeforeWrite;
   if (sent.writes.Has(kPauseAfter) && PausesAt(*sent.world_after, sent, "after ")) {
     return PausePoint::kAfterWrite;
@@ -295,7 +301,9 @@ bool FaultInjector::ChoosePauseBefore(const api::Call& call) {
 
 bool FaultInjector::PausesAt(const sim::World& world, const SentWrite& sent,
                              absl::string_view side) {
-  if (!HasConcurrentActor(world, IsForMutatingOperation(*sent.world_after, sent))) return false;
+  if (sent.trace.Reconciles() &&
+      !HasConcurrentActor(world, IsForMutatingOperation(*sent.world_after, sent)))
+    return false;
   const uint32_t picked = run_->Choose(2, options_.pause_cost, [&](uint32_t option) {
     return engine::ChoiceText{
         absl::StrCat(side, WriteNames(sent.writes), " ", api::ShortName(sent.request.key)),

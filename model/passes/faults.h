@@ -67,6 +67,8 @@ class FaultInjector {
 
   // Returns whether a direct read times out. `label` describes the read.
   bool ChooseReadFailure(engine::TextFn label);
+  // Returns whether the reply of a handler fails to reach the sender.
+  bool ChooseLostReply();
   // Sets the fault and the refusal of `write`, unless a persistent rejection already applies to it.
   void ChooseWriteFault(const sim::World& world, SentWrite& write);
   // Offers a crash before and after a stored write.

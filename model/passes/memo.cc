@@ -176,6 +176,8 @@ PassMemo::Edge* PassMemo::Node::Add(api::Response response) {
 struct PassMemo::Roots {
   struct Root {
     api::Key resource;
+    const api::EntryPoint* entry = nullptr;
+    base::Hash128 request;
     api::Configuration configuration;
     sim::Cow<api::Memory> memory;
     Node node;
@@ -274,7 +276,7 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
   auto& roots = roots_->by_memory[key.memory.Digest(HashOf)];
   for (const std::unique_ptr<Roots::Root>& root : roots) {
     if (root->resource == key.resource && root->configuration == key.configuration &&
-        root->memory == key.memory) {
+        root->memory == key.memory && root->entry == key.entry && root->request == key.request) {
       return root->node;
     }
   }
@@ -283,6 +285,8 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
   root.resource = key.resource;
   root.configuration = key.configuration;
   root.memory = key.memory;
+  root.entry = key.entry;
+  root.request = key.request;
   return root.node;
 }
 

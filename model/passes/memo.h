@@ -20,7 +20,9 @@
 #include <string>
 #include <vector>
 
+#include "base/hash.h"
 #include "lifecycle/api/configuration.h"
+#include "lifecycle/api/entry.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/memory.h"
@@ -56,6 +58,8 @@ class PassMemo {
     const lifecycle::api::Key& resource;
     const lifecycle::api::Configuration& configuration;
     const sim::Cow<lifecycle::api::Memory>& memory;
+    const lifecycle::api::EntryPoint* entry = nullptr;
+    base::Hash128 request = {};  // Its digest, if the entry handles one.
   };
 
   // Executes one pass against `env`, calling `code` on a cache miss. Each call reaches `env` once.

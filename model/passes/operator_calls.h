@@ -8,6 +8,7 @@
 
 #include "lifecycle/api/admission.h"
 #include "lifecycle/api/configuration.h"
+#include "lifecycle/api/entry.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/memory.h"
@@ -19,17 +20,17 @@ namespace model {
 
 // The constant inputs of a pass.
 struct Controller {
-  const lifecycle::api::Key& resource;
+  const lifecycle::api::EntryPoint& entry;
+  lifecycle::api::Input input;
   const lifecycle::api::Configuration& configuration;
   const lifecycle::api::Timing& timing;
   const lifecycle::dispatch::Design& design;
 
-  // Runs one pass of the resource's reconciler.
-  lifecycle::api::PassResult Reconcile(lifecycle::api::Env& env,
-                                       lifecycle::api::Memory& memory) const;
+  // Calls the entry point once.
+  lifecycle::api::PassResult Run(lifecycle::api::Env& env, lifecycle::api::Memory& memory) const;
 };
 
-// Returns controller.Reconcile(env, memory).
+// Returns controller.Run(env, memory).
 lifecycle::api::PassResult CallController(const Controller& controller, lifecycle::api::Env& env,
                                           lifecycle::api::Memory& memory);
 

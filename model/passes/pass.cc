@@ -6,8 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/client.h"
-#include "lifecycle/migration/reconciler.h"
-#include "lifecycle/schema/schema_reconciler.h"
+#include "lifecycle/dispatch/context.h"
 #include "model/catalog/objects.h"
 #include "model/passes/check_context.h"
 #include "model/passes/operator_calls.h"
@@ -78,7 +77,7 @@ class PassEnv final : public api::Env {
         pause_(pause) {}
 
   api::Response Execute(const api::Call& call) override {
-    if (absl::Status denial = Authorize(call.body); !denial.ok()) {
+    if (absl::Status denial = Authorize(call.body, *process().configuration); !denial.ok()) {
       recorder_.AddDenial(denial.message(), call.site);
       api::Response response;
       response.status = std::move(denial);
@@ -268,20 +267,6 @@ class SilentEnv final : public api::Env {
   api::Env& env_;
 };
 
-std::unique_ptr<api::Reconciler> MakeReconciler(const api::Key& resource, api::Client& client,
-                                                api::Memory& memory,
-                                                const api::Configuration& configuration,
-                                                const api::Timing& timing,
-                                                const lifecycle::dispatch::Design& design) {
-  if (resource.kind == api::Kind::kPtahSchema) {
-    return std::make_unique<lifecycle::schema::SchemaReconciler>(client, memory, configuration,
-                                                                 timing, design);
-  }
-  STOPGAP_CHECK(resource.kind == api::Kind::kPtahMigration, "no controller for this kind");
-  return std::make_unique<lifecycle::migration::MigrationReconciler>(client, memory, configuration,
-                                                                     timing, design);
-}
-
 // Returns when the resource is next due after a pass that returned `result`. `now` is its due time
 // at the end of the pass; `faulted` means that a retry may get different responses.
 //
@@ -306,17 +291,27 @@ sim::Due NextDue(const sim::World& before, const sim::World& after, const sim::D
   return {.when = sim::Due::When::kParked, .seen = left};
 }
 
+// A sender that has given up gets no reply.
+void SendReply(sim::Reply reply, FaultInjector& faults, PassRecord& record) {
+  sim::Exchange* exchange = sim::ExchangeAwaiting(record.end, *record.trace.request);
+  if (exchange == nullptr) return;
+  if (faults.ChooseLostReply()) {
+    record.trace.faulted = true;
+  } else {
+    exchange->reply = reply;
+  }
+}
+
 }  // namespace
 
-api::PassResult Controller::Reconcile(api::Env& env, api::Memory& memory) const {
+api::PassResult Controller::Run(api::Env& env, api::Memory& memory) const {
   api::Client client(env, configuration.user);
-  return MakeReconciler(resource, client, memory, configuration, timing, design)
-      ->Reconcile(resource.namespace_, resource.name);
+  return entry.run({client, memory, configuration, timing, design}, input);
 }
 
 [[gnu::weak]] api::PassResult CallController(const Controller& controller, api::Env& env,
                                              api::Memory& memory) {
-  return controller.Reconcile(env, memory);
+  return controller.Run(env, memory);
 }
 
 PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepRun<sim::World>* run,
@@ -332,7 +327,16 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   trace.runner = this;
   trace.resource = work.resource;
   trace.start = &world;
+  trace.entry = work.entry;
   trace.resumed = work.paused != nullptr;
+  if (work.AwaitsRequests()) {
+    if (!trace.resumed) work.request = sim::RequestFor(world, work);
+    trace.request = work.request;
+    if (trace.request == nullptr) {  // Some checks run every entry point, due or not.
+      record.result = api::PassResult::Done();
+      return record;
+    }
+  }
 
   PauseState pause;
   pause.enabled = pause_after || (run != nullptr && world.person.Left(sim::Act::kPreempt) > 0);
@@ -353,17 +357,19 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   PassEnv env(server_, record.end, id, faults, recorder, pause);
   const PassMemo::Code code = [&](api::Env& target, api::Memory& memory) {
     SilentEnv silent(target);
-    return CallController({trace.resource, *process.configuration, timing_, design_},
+    const api::Input input = trace.request ? trace.request->input : api::Input{trace.resource};
+    return CallController({*trace.entry, input, *process.configuration, timing_, design_},
                           journal_ ? target : silent, memory);
   };
   // Replays and resumed passes always run the real controller.
   const bool describing = run != nullptr && run->Describing();
   PassEnd ended;
   if (memo_ != nullptr && !trace.resumed && !pause_after && !describing) {
-    ended = memo_->Run({trace.resource, *process.configuration, process.MemoryOf(trace.resource)},
+    ended = memo_->Run({trace.resource, *process.configuration, process.MemoryOf(trace.id.work),
+                        trace.entry, trace.request ? trace.request->digest : base::Hash128()},
                        env, code);
   } else {
-    api::Memory memory = *process.MemoryOf(trace.resource);
+    api::Memory memory = *process.MemoryOf(trace.id.work);
     ended.result = code(env, memory);
     ended.memory = sim::Cow<api::Memory>(std::move(memory));
   }
@@ -372,18 +378,26 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
     return record;
   }
 
-  if (!(process.MemoryOf(trace.resource) == ended.memory))
-    process.MemoryOf(trace.resource) = ended.memory;
+  if (!(process.MemoryOf(trace.id.work) == ended.memory))
+    process.MemoryOf(trace.id.work) = ended.memory;
   // The pass has had its chance to repair a tampered copy, unless it met a fault or only released a
   // Lease (release-what-is-owed-first).
   const sim::Entry* began = world.Find(trace.resource);
-  const bool had_its_chance = !trace.faulted && !trace.resumed && ended.result.status.ok() &&
-                              began != nullptr && ViewOf(began->object).release == nullptr;
+  const bool had_its_chance = trace.Reconciles() && !trace.faulted && !trace.resumed &&
+                              ended.result.status.ok() && began != nullptr &&
+                              ViewOf(began->object).release == nullptr;
   if (had_its_chance)
     std::erase(record.end.truth.tampered_copies, ViewOf(began->object).meta->uid());
   // A resumed pass may have decided on stale reads, so its next poll need not do the same.
   const bool retry = faults.injected_transient_fault() || trace.resumed;
-  work.due = NextDue(world, record.end, work.due, ended.result, retry);
+  const sim::Reply reply = trace.request ? sim::ReplyOf(ended.result.status) : sim::Reply::kNone;
+  if (reply == sim::Reply::kNone) {
+    work.due = NextDue(world, record.end, work.due, ended.result, retry);
+  } else {
+    work.due = sim::Due{.when = sim::Due::When::kNow};  // For the next request.
+    SendReply(reply, faults, record);
+  }
+  work.request = nullptr;
   recorder.SetResult(std::move(ended.result));
   return record;
 }

@@ -1,4 +1,4 @@
-// PassRunner runs one pass (one Reconcile call) of the real controller against a simulated world,
+// PassRunner runs one pass (one call of an entry point) of the real code against a simulated world,
 // injecting faults (faults.h) and recording the result (pass_record.h).
 //
 // A pass is normally one atomic simulation step. It can also pause between two calls and resume

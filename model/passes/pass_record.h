@@ -40,7 +40,7 @@ enum class WriteFault : uint8_t {
   kThrottled,      // This and all later writes are rejected.
 };
 
-// Identifies a manager process and the resource that it reconciles.
+// Identifies a manager process, and one of its entry points for one resource.
 struct PassId {
   size_t process = 0;  // Index into World::processes.
   size_t work = 0;     // Index into Process::work.
@@ -56,6 +56,8 @@ struct PassTrace {
   const PassRunner* runner = nullptr;              // The one that runs the pass. Not owned.
   PassId id;
   lifecycle::api::Key resource;
+  const lifecycle::api::EntryPoint* entry = &sim::kAnyReconciler;
+  std::shared_ptr<const sim::SentRequest> request;  // Null unless the entry handles requests.
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
   bool resumed = false;               // The pass was paused, so its earlier reads may be stale.
   bool stale_clock = false;           // The clock has advanced since it was read before the pause.
@@ -91,6 +93,8 @@ struct PassTrace {
   std::vector<std::string> warnings;   // Messages of the Warning Events emitted.
   // The same for RequestFailed, which promises a retry and so announces no loss.
   std::vector<std::string> retries;
+
+  bool Reconciles() const { return entry->is_reconciler; }
 };
 
 // One write request and its effect.

@@ -37,10 +37,11 @@ const RbacName& RbacNameOf(api::Kind kind, api::Subresource part = api::Subresou
   return names[(2 * static_cast<size_t>(kind)) + (part == api::Subresource::kStatus ? 1 : 0)];
 }
 
-absl::Status RequirePermission(absl::string_view verb, const RbacName& target,
-                               absl::string_view space, absl::string_view name = {}) {
+absl::Status RequirePermission(const sim::Rbac& rbac, absl::string_view verb,
+                               const RbacName& target, absl::string_view space,
+                               absl::string_view name = {}) {
   static const auto& user = *new std::string(api::Configuration().user);
-  if (sim::ShippedRbac().Allows({user, verb, target.group, target.resource, space, name}))
+  if (rbac.Allows({user, verb, target.group, target.resource, space, name}))
     return absl::OkStatus();
   return api::ToStatus(
       {403, api::kForbidden,
@@ -48,33 +49,34 @@ absl::Status RequirePermission(absl::string_view verb, const RbacName& target,
                     target.resource, ")", space.empty() ? "" : " in the namespace ", space)});
 }
 
-absl::Status RequireInformer(api::Kind kind) {
-  RETURN_IF_ERROR(RequirePermission("list", RbacNameOf(kind), ""));
-  return RequirePermission("watch", RbacNameOf(kind), "");
+absl::Status RequireInformer(const sim::Rbac& rbac, api::Kind kind) {
+  RETURN_IF_ERROR(RequirePermission(rbac, "list", RbacNameOf(kind), ""));
+  return RequirePermission(rbac, "watch", RbacNameOf(kind), "");
 }
 
 }  // namespace
 
-absl::Status Authorize(const api::CallBody& call) {
+absl::Status Authorize(const api::CallBody& call, const api::Configuration& configuration) {
+  const sim::Rbac& rbac = sim::ShippedRbac(configuration);
   if (const auto* read = std::get_if<api::ReadCall>(&call)) {
     const api::Key& key = read->key;
-    if (read->freshness == api::Freshness::kCached) return RequireInformer(key.kind);
-    return RequirePermission("get", RbacNameOf(key.kind), key.namespace_, key.name);
+    if (read->freshness == api::Freshness::kCached) return RequireInformer(rbac, key.kind);
+    return RequirePermission(rbac, "get", RbacNameOf(key.kind), key.namespace_, key.name);
   }
   if (const auto* list = std::get_if<api::ListCall>(&call)) {
-    if (list->freshness == api::Freshness::kCached) return RequireInformer(list->kind);
-    return RequirePermission("list", RbacNameOf(list->kind), list->namespace_);
+    if (list->freshness == api::Freshness::kCached) return RequireInformer(rbac, list->kind);
+    return RequirePermission(rbac, "list", RbacNameOf(list->kind), list->namespace_);
   }
   if (const auto* write = std::get_if<api::Request>(&call)) {
     const api::Key& key = write->key;
-    return RequirePermission(VerbName(write->verb), RbacNameOf(key.kind, write->subresource),
+    return RequirePermission(rbac, VerbName(write->verb), RbacNameOf(key.kind, write->subresource),
                              key.namespace_,
                              write->verb == api::Verb::kCreate ? absl::string_view() : key.name);
   }
   if (const auto* log = std::get_if<api::LogCall>(&call))
-    return RequirePermission("get", {"Pod", "", "pods/log"}, log->namespace_, log->pod);
+    return RequirePermission(rbac, "get", {"Pod", "", "pods/log"}, log->namespace_, log->pod);
   if (const auto* event = std::get_if<api::EventCall>(&call))
-    return RequirePermission("create", {"Event", "", "events"}, event->about.namespace_);
+    return RequirePermission(rbac, "create", {"Event", "", "events"}, event->about.namespace_);
   return absl::OkStatus();
 }
 

@@ -8,13 +8,15 @@
 
 #include "absl/status/status.h"
 #include "lifecycle/api/admission.h"
+#include "lifecycle/api/configuration.h"
 #include "lifecycle/api/env.h"
 
 namespace model {
 
-// Returns the API server's 403 if operator/config/rbac/rbac.yaml does not allow the manager to make
-// this call. A cached read needs the permissions of an informer.
-absl::Status Authorize(const lifecycle::api::CallBody& call);
+// Returns the API server's 403 if the shipped manifests do not allow a manager with this
+// configuration to make this call. A cached read needs the permissions of an informer.
+absl::Status Authorize(const lifecycle::api::CallBody& call,
+                       const lifecycle::api::Configuration& configuration = {});
 
 // A reader whose reads fail unless they are authorized.
 class AuthorizedReader final : public lifecycle::api::DirectReader {

@@ -53,10 +53,10 @@ class PollSearch {
     const sim::Process& process = world_.processes[id_.process];
     const int64_t now_ms = world_.now_ms - process.started_ms;
     if (first_.result->status.ok()) return false;
-    for (const auto& [resource, absent] : process.MemoryOf(first_.trace.resource)->absent_jobs) {
+    for (const auto& [resource, absent] : process.MemoryOf(id_.work)->absent_jobs) {
       if (absent.first_missed_ms == now_ms) return true;
     }
-    for (const auto& [pod, failure] : process.MemoryOf(first_.trace.resource)->log_failures) {
+    for (const auto& [pod, failure] : process.MemoryOf(id_.work)->log_failures) {
       if (failure.first_failed_ms == now_ms) return true;
     }
     return false;
@@ -91,7 +91,8 @@ std::vector<PassId> ParkedPolls(const sim::World& world) {
   for (size_t process = 0; process < world.processes.size(); ++process) {
     const sim::Process& one = world.processes[process];
     for (size_t work = 0; one.running && work < one.work.size(); ++work) {
-      if (one.work[work].due.when == sim::Due::When::kParked) parked.push_back({process, work});
+      if (one.work[work].due.when == sim::Due::When::kParked && !one.work[work].AwaitsRequests())
+        parked.push_back({process, work});
     }
   }
   return parked;

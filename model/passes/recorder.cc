@@ -65,6 +65,12 @@ bool IsSafeAfterAFailedRead(const SentWrite& sent, const PassTrace& trace) {
   return DeletionAwaitsAnApply(*sent.world_before, trace.resource) && IsPartOfWaiting(sent, trace);
 }
 
+std::string ReplyText(const absl::Status& result) {
+  if (result.ok()) return "accepts the request";
+  const bool is_final = sim::ReplyOf(result) == sim::Reply::kRefused;
+  return absl::StrCat(is_final ? "refuses the request: " : "asks for a retry: ", result.message());
+}
+
 std::string EndText(const api::PassResult& result) {
   if (!result.status.ok()) return absl::StrCat("returns an error: ", result.status.message());
   if (!result.requeue_after_ms) return "returns without requeue";
@@ -234,7 +240,7 @@ void PassRecorder::SetResult(api::PassResult result) {
   Note([&] {
     engine::Event event;
     event.set_kind(engine::Event::END);
-    event.set_text(EndText(result));
+    event.set_text(trace_.request ? ReplyText(result.status) : EndText(result));
     if (result.site.line != 0) SetSource(result.site, event);
     return event;
   });

@@ -30,6 +30,7 @@ struct FoundWindow {
 struct PropertyResult {
   uint64_t premises = 0;  // Times the property applied; 0 means it holds vacuously.
   uint64_t violations = 0;
+  std::vector<uint64_t> hook_premises = {};  // In the order of HookNamesOf(). Empty for walks.
 };
 
 // Counters for one row of the durable-write table.

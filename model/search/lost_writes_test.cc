@@ -126,7 +126,7 @@ api::AdmissionResponse CallWebhook(const api::Admission& webhook,
 // Replaces the weak definition.
 api::PassResult CallController(const Controller& controller, api::Env& env, api::Memory& memory) {
   MigrationWatcher watcher(env);
-  const api::PassResult result = controller.Reconcile(watcher, memory);
+  const api::PassResult result = controller.Run(watcher, memory);
   const bool has_succeeded = result.status.ok() && !watcher.has_failed && watcher.last.object;
   if (!has_succeeded || !IsFeatureDue(watcher.first->status(), watcher.last->status()))
     return result;

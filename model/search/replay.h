@@ -117,12 +117,14 @@ struct ChosenPass {
   std::string after_restart = {};
 };
 
+using lifecycle::api::EntryFunction;
+
 // For a debugger: replays `file`, and then runs the chosen pass once more, without any memoized
-// result. Right before that, calls `announce` with the step and the label of that pass.
+// result. Right before that, calls `announce` with the step, label and code of that pass.
 // Errors: NotFound if there is no such pass; otherwise as ReplaySchedule.
-absl::Status RerunPass(const LoadedScenario& scenario, const engine::ScheduleFile& file,
-                       const ChosenPass& chosen,
-                       absl::FunctionRef<void(int step, const std::string& label)> announce);
+absl::Status RerunPass(
+    const LoadedScenario& scenario, const engine::ScheduleFile& file, const ChosenPass& chosen,
+    absl::FunctionRef<void(int step, const std::string& label, EntryFunction run)> announce);
 
 }  // namespace model
 

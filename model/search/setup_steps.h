@@ -21,6 +21,11 @@ class SetupSteps final : public SetupObserver {
 
   size_t size() const { return steps_.size(); }
   bool IsPass(size_t at) const { return steps_[at].step.pass; }
+  // Requires IsPass(at).
+  const lifecycle::api::EntryPoint& EntryOf(size_t at) const {
+    const PassId id = steps_[at].step.id;
+    return *steps_[at].before.processes[id.process].work[id.work].entry;
+  }
 
   // Takes the step with the index `at` again, and returns it as a run of one step. A pass runs the
   // real controller. No property is checked, as in the set-up itself.

@@ -70,6 +70,7 @@ struct Observations {
   // can read.
   std::map<base::Hash128, std::vector<UnknownOutcome>> doubts;
   Coverage coverage;
+  HookPremises hook_premises = NoHookPremises();
 };
 
 class OperatorSystem {

@@ -105,7 +105,8 @@ class Trace::Builder final : public model::SetupObserver {
  private:
   static Step StepOf(const model::PassRecord& record, uint32_t crash_ordinal) {
     Step step;
-    step.label = "pass " + api::ShortName(record.trace.resource);
+    step.label =
+        std::string(record.trace.entry->name) + " " + api::ShortName(record.trace.resource);
     step.before = *record.trace.start;
     step.end = record.end;
     step.limit = LimitOf(record);

@@ -137,6 +137,7 @@ absl::Status RunAsLeader(Process& process) {
 }
 
 absl::Status Run(const Options& options, const lifecycle::dispatch::Design& design) {
+  RETURN_IF_ERROR(CheckEntries(options.configuration));
   const std::shared_ptr<kube::Latch> stop = LatchOnTermination();
   ASSIGN_OR_RETURN(const kube::Credentials credentials, FindCredentials(options));
   Process process{options, credentials, design, *stop};

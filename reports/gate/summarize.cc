@@ -183,6 +183,21 @@ const char* VerdictOf(const model::CheckResult& result) {
   return absl::c_any_of(result.known_windows, is_hole) ? kHoles : kReadable;
 }
 
+// Adds up the premises of each hook of a property, because one live hook would hide a dead one.
+void TotalHooks(int number, GateReport& report) {
+  const model::PropertyInfo& info = model::InfoOf(static_cast<model::Property>(number));
+  const std::vector<std::string> names = model::HookNamesOf(info);
+  PropertyReport& total = *report.mutable_properties(number);
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (number >= scenario.properties_size()) continue;
+    const auto& counts = scenario.properties(number).hook_premises();
+    if (counts.empty() || counts.size() != std::ssize(names)) continue;
+    total.mutable_hook_premises()->Resize(counts.size(), 0);
+    for (int at = 0; at < counts.size(); ++at)
+      total.set_hook_premises(at, total.hook_premises(at) + counts[at]);
+  }
+}
+
 NewWriteReport ToProto(const model::NewWrite& write) {
   NewWriteReport proto;
   proto.mutable_sources()->Add(write.sources.begin(), write.sources.end());
@@ -316,6 +331,11 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (uint32_t number = 0; number < result.properties.size(); ++number) {
     AddProperty(static_cast<model::Property>(number), result.properties[number].premises,
                 result.properties[number].violations, *report.mutable_properties());
+    const std::vector<uint64_t>& hooks = result.properties[number].hook_premises;
+    if (hooks.size() > 1) {
+      report.mutable_properties()->rbegin()->mutable_hook_premises()->Add(hooks.begin(),
+                                                                          hooks.end());
+    }
   }
   for (const model::Violation& violation : result.violations) {
     AddViolation(violation, report);
@@ -385,6 +405,7 @@ void Total(GateReport& report) {
     if (premises == 0 && info.kind != model::PropertyKind::kTest) {
       report.add_vacuous(std::string(info.name));
     }
+    TotalHooks(static_cast<int>(number), report);
   }
 }
 

@@ -103,6 +103,7 @@ void DefineProperties(std::vector<DefinedName>& names) {
          .details = DetailsOf({{"level", level},
                                {"kind", model::PropertyKindName(info.kind)},
                                {"check", info.check},
+                               {"applies to", model::ScopeText(info)},
                                {"depends on", absl::StrJoin(AssumptionsOf(property), ", ")},
                                {"risk", model::RiskText(info)}}),
          .page = kPropertiesPage.path,

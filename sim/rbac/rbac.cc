@@ -101,7 +101,7 @@ bool Rbac::Allows(const Access& access) const {
   });
 }
 
-const Rbac& ShippedRbac() {
+const Rbac& ShippedRbac(const lifecycle::api::Configuration& /*configuration*/) {
   static const auto& shipped = *new auto(Rbac::Parse(kRbacManifest));
   STOPGAP_CHECK(shipped.ok(),
                 absl::StrCat("operator/config/rbac/rbac.yaml: ", shipped.status().message()));

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "lifecycle/api/configuration.h"
 
 namespace sim {
 
@@ -45,9 +46,9 @@ class Rbac {
   std::vector<Grant> grants_;
 };
 
-// Returns the permissions of operator/config/rbac/rbac.yaml, as it was when the program was built.
-// Aborts if that file is invalid.
-const Rbac& ShippedRbac();
+// Returns the permissions that operator/config gives a manager with this configuration, as of the
+// build of this program. Aborts if a manifest is invalid.
+const Rbac& ShippedRbac(const lifecycle::api::Configuration& configuration);
 
 }  // namespace sim
 

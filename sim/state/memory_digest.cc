@@ -167,7 +167,11 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
   const int64_t slower_ms = std::min(now_ms, now_ms + wall_offset_ms);
   hasher.Int(works.size());
   for (const Work& work : works) {
-    const auto& [resource, due, paused] = work;
+    const auto& [resource, due, paused, entry, worker, request] = work;
+    // These follow from the position of the work.
+    static_cast<void>(entry);
+    static_cast<void>(worker);
+    if (request != nullptr) hasher.Hash(request->digest);
     AbsorbKey(resource, hasher);
     hasher.Bool(paused != nullptr);
     AbsorbDue(due, now_ms, options, hasher);
@@ -209,6 +213,8 @@ base::Hash128 MemoryDigest(const World& world, const DigestOptions& options) {
   for (const InFlight& one : world.in_flight) {
     AbsorbInFlight(one, world.now_ms, options, hasher);
   }
+  for (const auto& [request, reply] : world.exchanges)
+    hasher.Hash(request->digest).Int(static_cast<uint64_t>(reply));
   AbsorbVersions(world, hasher);
   return hasher.Finish();
 }

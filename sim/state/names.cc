@@ -32,15 +32,19 @@ class Search {
     return std::any_of(world.in_flight.begin(), world.in_flight.end(),
                        [&](const sim::InFlight& one) {
                          return one.request.uid == word_ || InMessage(one.request.body);
-                       });
+                       }) ||
+           std::any_of(world.exchanges.begin(), world.exchanges.end(),
+                       [&](const Exchange& one) { return InRequest(one.request.get()); });
   }
 
   bool InProcesses(const World& world) const {
     return std::any_of(world.processes.begin(), world.processes.end(), [&](const Process& process) {
-      return InMemory(*process.memories[0]) || InMemory(*process.memories[1]) ||
+      return std::any_of(process.memories.begin(), process.memories.end(),
+                         [&](const auto& memory) { return InMemory(*memory); }) ||
              (process.cache != nullptr && InEntries(*process.cache)) ||
              std::any_of(process.work.begin(), process.work.end(), [&](const Work& work) {
-               return work.paused != nullptr && InPaused(*work.paused);
+               return work.paused != nullptr &&
+                      (InPaused(*work.paused) || InRequest(work.request.get()));
              });
     });
   }
@@ -67,6 +71,10 @@ class Search {
     if (message == nullptr) return false;
     const std::vector<uint64_t> mentions = MentionsOf(*message);
     return std::binary_search(mentions.begin(), mentions.end(), hash_);
+  }
+
+  bool InRequest(const SentRequest* request) const {
+    return request != nullptr && absl::StrContains(request->json, word_);
   }
 
   bool InMemory(const api::Memory& memory) const {

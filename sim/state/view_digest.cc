@@ -115,8 +115,8 @@ base::Hash128 StateKey(const World& world, const DigestOptions& options) {
   // between steps.
   [[maybe_unused]] const auto& [now_ms, objects, logs, removed_version] =
       static_cast<const Cluster&>(world);
-  [[maybe_unused]] const auto& [in_flight, runs, processes, rivals, person, truth, acting_user] =
-      static_cast<const Environment&>(world);
+  [[maybe_unused]] const auto& [in_flight, runs, processes, rivals, person, truth, acting_user,
+                                exchanges] = static_cast<const Environment&>(world);
   return base::Hasher()
       .Hash(ViewDigest(world, options))
       .Hash(MemoryDigest(world, options))

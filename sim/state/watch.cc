@@ -138,6 +138,7 @@ void WakeWatchers(World& world, Handle before, Handle after) {
 bool IsDue(const World& world, const Process& process, const Work& work) {
   if (!process.running) return false;
   if (work.paused != nullptr) return true;  // A paused pass can always resume.
+  if (work.AwaitsRequests() && RequestFor(world, work) == nullptr) return false;
   switch (work.due.when) {
     case Due::When::kNever:
     case Due::When::kParked:

@@ -39,8 +39,8 @@ PRINT_THE_STATUS = ["tbreak FencePass<lifecycle::api::PtahSchema>", "continue",
 def test_it_stops_at_the_first_sign_and_shows_variables(debug, schedule):
     printed = debug(schedule, "break WorkOnClaim", "continue", "message pass.status()").stdout
     assert "stopping at step 3: pass schema/a of manager" in printed, printed
-    assert re.search(r'Reconcile \(\s*this=\w+,\s+namespace_="shop"', printed), printed
-    assert 'context_.client.Journal("read-the-resource");' in printed, printed
+    assert re.search(r"schema::Reconcile \(\s*context=", printed), printed
+    assert 'context.client.Journal("read-the-resource");' in printed, printed
     assert 'phase: "Applying"' in printed, printed
 
 
@@ -63,7 +63,7 @@ def test_it_stops_in_the_restarted_manager_that_would_go_wrong(debug, schedule, 
     (directory / "short").write_text("\nstep ".join([header, *steps[:3]]) + "\nstep_count: 3\n")
     printed = debug("short", "backtrace 1").stdout
     assert "stopping in a manager that restarts after step 2: pass schema/a" in printed, printed
-    assert "#0  lifecycle::schema::SchemaReconciler::Reconcile" in printed, printed
+    assert "#0  lifecycle::schema::Reconcile" in printed, printed
 
 
 def test_it_reaches_the_set_up_of_a_schedule_without_steps(debug, schedule, directory):
@@ -79,7 +79,7 @@ def test_it_stops_in_a_hang(debug, gate):
     gate.report(1, "gate --design older migration-elsewhere-killed --fail-fast")
     printed = debug("schedules/latest/1.schedule", "backtrace 1").stdout
     step = re.search(r"stopping at step (\d+): pass migration/a", printed)
-    assert step and "#0  lifecycle::migration::MigrationReconciler::Reconcile" in printed, printed
+    assert step and "#0  lifecycle::migration::Reconcile" in printed, printed
     for flag in ("--all", f"--step {step[1]}"):
         shown = gate.report(1, "replay schedules/latest/1.schedule " + flag)
         assert re.search(rf"^ *{step[1]}  \S+  pass migration/a", shown, re.MULTILINE), shown

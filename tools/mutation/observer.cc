@@ -21,7 +21,8 @@ using Exchanges = std::vector<std::pair<api::Call, api::Response>>;
 
 // Everything needed to rerun a pass and compare its behaviour.
 struct SavedPass {
-  api::Key resource;
+  const api::EntryPoint& entry;
+  api::Input input;
   api::Configuration configuration;
   api::Timing timing;
   lifecycle::dispatch::Design design;
@@ -107,8 +108,9 @@ bool BehavesAsSaved(const SavedPass& pass) {
   ReplayingEnv env(pass.exchanges);
   api::Memory memory = pass.memory_before;
   OperatorCall call{++calls};
-  const model::Controller controller{pass.resource, pass.configuration, pass.timing, pass.design};
-  const api::PassResult result = Within(&call, [&] { return controller.Reconcile(env, memory); });
+  const model::Controller controller{pass.entry, pass.input, pass.configuration, pass.timing,
+                                     pass.design};
+  const api::PassResult result = Within(&call, [&] { return controller.Run(env, memory); });
   return env.matched() && memory == pass.memory_after && result.status == pass.result.status &&
          result.requeue_after_ms == pass.result.requeue_after_ms;
 }
@@ -158,15 +160,15 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
   mutation::OperatorCall call{++mutation::calls};
   const api::Memory before = memory;
   const api::PassResult result =
-      mutation::Within(&call, [&] { return controller.Reconcile(recording, memory); });
+      mutation::Within(&call, [&] { return controller.Run(recording, memory); });
   const uint64_t shape = recording.shape.Finish().lo;
   std::shared_ptr<const mutation::SavedPass> saved;
   for (mutation::Observed* mutant : call.infected) {
     if (mutant->shapes.contains(shape)) continue;
     if (saved == nullptr) {
       saved = std::make_shared<const mutation::SavedPass>(mutation::SavedPass{
-          controller.resource, controller.configuration, controller.timing, controller.design,
-          before, memory, std::move(recording.exchanges), result});
+          controller.entry, controller.input, controller.configuration, controller.timing,
+          controller.design, before, memory, std::move(recording.exchanges), result});
     }
     mutant->shapes[shape] = saved;
   }

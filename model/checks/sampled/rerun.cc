@@ -154,9 +154,9 @@ Rerun OriginalPass::With(const Change& change) const {
   const sim::Process& process = trace.start->processes[trace.id.process];
   Rerun rerun;
   RerunEnv env(trace, change, rerun);
-  api::Memory memory = *process.MemoryOf(trace.resource);
-  rerun.result =
-      CallController({trace.resource, *process.configuration, timing, design}, env, memory);
+  api::Memory memory = *process.MemoryOf(trace.id.work);
+  rerun.result = CallController(
+      {*trace.entry, {trace.resource}, *process.configuration, timing, design}, env, memory);
   rerun.seen = env.store().seen();
   return rerun;
 }

@@ -155,8 +155,10 @@ void Sampler::OfPass(const PassRecord& record, engine::Run& run) {
   const ResourceView start = guarantees::ResourceAt(*trace.start, trace.resource);
   // An old CRD changes the stored values, and a stale clock changes the times among them.
   if (trace.stale_clock || start.key == nullptr || !sim::PrunedFields(*trace.start).empty()) return;
-  // Most checks rerun the pass from its start, or require that nothing disturbed it.
-  const bool is_undisturbed = !trace.resumed && !trace.faulted && run.Fresh() && record.result;
+  // Most checks rerun the pass from its start, or require that nothing disturbed it. They know
+  // only the reconcilers.
+  const bool is_undisturbed =
+      trace.Reconciles() && !trace.resumed && !trace.faulted && run.Fresh() && record.result;
   if (is_undisturbed && record.result->status.ok() && run.faults() == 0) {
     for (const SentWrite& write : record.writes) RunWhatIfs(write, run);
   }

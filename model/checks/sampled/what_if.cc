@@ -15,6 +15,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/fence.h"
+#include "lifecycle/entries.h"
 #include "model/catalog/rules.h"
 #include "model/checks/sampled/edited_state.h"
 #include "model/checks/sampled/script.h"
@@ -200,8 +201,12 @@ class Script {
                                                    state_.configuration.controller_state_version);
     }
     const api::Key resource = api::KeyOf(*state_.Object("resource"));
-    const api::PassResult result = CallController(
-        {resource, state_.configuration, options_.timing, options_.design}, state_, state_.memory);
+    const api::PassResult result = CallController({lifecycle::ReconcilerOf(resource.kind),
+                                                   {resource},
+                                                   state_.configuration,
+                                                   options_.timing,
+                                                   options_.design},
+                                                  state_, state_.memory);
     if (const std::optional<int64_t> ms = result.requeue_after_ms)
       state_.texts["requeue"] =
           *ms % 1000 == 0 ? absl::StrCat(*ms / 1000) : absl::StrCat(*ms, "ms");
