@@ -23,30 +23,7 @@ using api::Kind;
 using api::Verb;
 
 // Returns whether only the manager may write the status of this kind.
-bool IsManagersStatus(Kind kind) {
-  switch (kind) {
-    case Kind::kPtahSchema:
-    case Kind::kPtahMigration:
-    case Kind::kPtahSchemaPlan:
-    case Kind::kPtahSchemaApproval:
-    case Kind::kPtahMigrationApproval:
-    case Kind::kPtahMigrationRunAcknowledgment:
-      return true;
-    case Kind::kPtahSchemaPlanChunk:
-    case Kind::kPtahMigrationPlan:
-    case Kind::kPtahRealm:
-    case Kind::kConfigMap:
-    case Kind::kLease:
-    case Kind::kJob:
-    case Kind::kPod:
-    case Kind::kServiceAccount:
-    case Kind::kLimitRange:
-    case Kind::kRuntimeClass:
-    case Kind::kPriorityClass:
-      break;
-  }
-  return false;
-}
+bool IsManagersStatus(Kind kind) { return api::IsCustom(kind) && api::HasStatusSubresource(kind); }
 
 // Rejects spec changes to plans, chunks, approvals and acknowledgments.
 absl::Status ReviewPublishedUpdate(const AdmissionRequest& request) {

@@ -87,6 +87,13 @@ class Client {
                               std::make_shared<T>(std::move(next)), subresource, site));
   }
 
+  // Deletes the object. Errors: Conflict if it changed or was replaced since `read`; NotFound if it
+  // is gone; any other API error.
+  template <class T>
+  absl::Status Delete(const Stored<T>& read, Site site = Site::Here()) {
+    return DeleteAny(KindOf<T>(), AnyStored{read.object, read.version}, site);
+  }
+
   // Returns the container's log so far. Errors: NotFound if the Pod or its log is gone; other API
   // errors may be transient.
   absl::StatusOr<std::string> ReadLog(absl::string_view namespace_, absl::string_view pod,
@@ -133,6 +140,7 @@ class Client {
                                      Subresource subresource, Site site);
   absl::StatusOr<AnyStored> UpdateAny(Kind kind, AnyStored read, MessagePtr next,
                                       Subresource subresource, Site site);
+  absl::Status DeleteAny(Kind kind, const AnyStored& read, Site site);
 
   Env& env_;
   std::string sender_;

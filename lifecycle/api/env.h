@@ -73,6 +73,22 @@ struct ListCall {
 };
 
 enum class Verb { kCreate, kUpdate, kPatch, kDelete };
+
+// Returns the verb as RBAC names it, such as "patch".
+constexpr absl::string_view VerbName(Verb verb) {
+  switch (verb) {
+    case Verb::kCreate:
+      return "create";
+    case Verb::kUpdate:
+      return "update";
+    case Verb::kPatch:
+      return "patch";
+    case Verb::kDelete:
+      return "delete";
+  }
+  return "";
+}
+
 enum class Subresource { kMain, kStatus };
 // What the garbage collector does with the dependents of a deleted object: it deletes them after
 // the object, deletes them before it, or removes their owner references.

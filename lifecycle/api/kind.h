@@ -2,7 +2,7 @@
 //
 // Used by code that handles objects of any kind, such as the store, the client and the reports.
 //
-// See: lifecycle/api/schema.proto, lifecycle/dispatch/evidence.h.
+// See: lifecycle/api/kinds.inc, lifecycle/api/schema.proto, lifecycle/dispatch/evidence.h.
 
 #ifndef LIFECYCLE_API_KIND_H_
 #define LIFECYCLE_API_KIND_H_
@@ -24,62 +24,34 @@ class Message;
 
 namespace lifecycle::api {
 
-class ConfigMap;
-class Job;
-class Lease;
-class LimitRange;
 class ObjectMeta;
-class Pod;
-class PriorityClass;
-class PtahMigration;
-class PtahMigrationApproval;
-class PtahMigrationPlan;
-class PtahMigrationRunAcknowledgment;
-class PtahRealm;
-class PtahSchema;
-class PtahSchemaApproval;
-class PtahSchemaPlan;
-class PtahSchemaPlanChunk;
-class RuntimeClass;
-class ServiceAccount;
+#define STOPGAP_KIND(T, ...) class T;
+#include "lifecycle/api/kinds.inc"
 
 enum class Kind {
-  kPtahSchema,
-  kPtahMigration,
-  kPtahSchemaPlan,
-  kPtahSchemaPlanChunk,
-  kPtahMigrationPlan,
-  kPtahSchemaApproval,
-  kPtahMigrationApproval,
-  kPtahRealm,
-  kPtahMigrationRunAcknowledgment,
-  kConfigMap,
-  kLease,
-  kJob,
-  kPod,
-  kServiceAccount,
-  kLimitRange,
-  kRuntimeClass,
-  kPriorityClass,
+#define STOPGAP_KIND(T, ...) k##T,
+#include "lifecycle/api/kinds.inc"
 };
 
-inline constexpr std::array<Kind, 17> kAllKinds = {Kind::kPtahSchema,
-                                                   Kind::kPtahMigration,
-                                                   Kind::kPtahSchemaPlan,
-                                                   Kind::kPtahSchemaPlanChunk,
-                                                   Kind::kPtahMigrationPlan,
-                                                   Kind::kPtahSchemaApproval,
-                                                   Kind::kPtahMigrationApproval,
-                                                   Kind::kPtahRealm,
-                                                   Kind::kPtahMigrationRunAcknowledgment,
-                                                   Kind::kConfigMap,
-                                                   Kind::kLease,
-                                                   Kind::kJob,
-                                                   Kind::kPod,
-                                                   Kind::kServiceAccount,
-                                                   Kind::kLimitRange,
-                                                   Kind::kRuntimeClass,
-                                                   Kind::kPriorityClass};
+inline constexpr std::array kAllKinds = {
+#define STOPGAP_KIND(T, ...) Kind::k##T,
+#include "lifecycle/api/kinds.inc"
+};
+
+// The static properties of a kind.
+struct KindTraits {
+  // It has a /status subresource. Only the manager may write that of a custom resource.
+  bool has_status = false;
+  bool namespaced = true;
+  bool shapes_pods = false;             // See ShapesPods.
+  bool has_immutable_spec = false;      // The simulated API server rejects a change of the spec.
+  bool creation_order_matters = false;  // See CreationOrderMatters in time_fields.h.
+  bool is_optional = false;  // Only a setting needs it, so the default installation lacks its CRD.
+};
+
+const KindTraits& TraitsOf(Kind kind);
+// Returns the kinds that are not optional, in the order of kAllKinds.
+std::vector<Kind> DefaultKinds();
 
 // Returns the Kubernetes kind name, such as "PtahSchema".
 const char* KindName(Kind kind);
@@ -132,29 +104,12 @@ const char* ShortKindName(Kind kind);
 namespace internal {
 template <class T>
 struct KindTrait;
-#define STOPGAP_KIND(T)                       \
+#define STOPGAP_KIND(T, ...)                  \
   template <>                                 \
   struct KindTrait<T> {                       \
     static constexpr Kind kKind = Kind::k##T; \
-  }
-STOPGAP_KIND(PtahSchema);
-STOPGAP_KIND(PtahMigration);
-STOPGAP_KIND(PtahSchemaPlan);
-STOPGAP_KIND(PtahSchemaPlanChunk);
-STOPGAP_KIND(PtahMigrationPlan);
-STOPGAP_KIND(PtahSchemaApproval);
-STOPGAP_KIND(PtahMigrationApproval);
-STOPGAP_KIND(PtahRealm);
-STOPGAP_KIND(PtahMigrationRunAcknowledgment);
-STOPGAP_KIND(ConfigMap);
-STOPGAP_KIND(Lease);
-STOPGAP_KIND(Job);
-STOPGAP_KIND(Pod);
-STOPGAP_KIND(ServiceAccount);
-STOPGAP_KIND(LimitRange);
-STOPGAP_KIND(RuntimeClass);
-STOPGAP_KIND(PriorityClass);
-#undef STOPGAP_KIND
+  };
+#include "lifecycle/api/kinds.inc"
 }  // namespace internal
 
 // Returns the kind of a message type, at compile time.

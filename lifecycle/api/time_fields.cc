@@ -189,29 +189,6 @@ void EncodeWithoutTimes(const Message& message, Encoder& out) {
 
 bool HoldsTimesInText(const Message& object) { return CopyOf(object) != nullptr; }
 
-bool CreationOrderMatters(Kind kind) {
-  switch (kind) {
-    case Kind::kPtahSchemaApproval:
-    case Kind::kPtahMigrationApproval:
-    case Kind::kPtahMigrationRunAcknowledgment:
-      return true;
-    case Kind::kPtahSchema:
-    case Kind::kPtahMigration:
-    case Kind::kPtahSchemaPlan:
-    case Kind::kPtahSchemaPlanChunk:
-    case Kind::kPtahMigrationPlan:
-    case Kind::kPtahRealm:
-    case Kind::kConfigMap:
-    case Kind::kLease:
-    case Kind::kJob:
-    case Kind::kPod:
-    case Kind::kServiceAccount:
-    case Kind::kLimitRange:
-    case Kind::kRuntimeClass:
-    case Kind::kPriorityClass:
-      return false;
-  }
-  STOPGAP_UNREACHABLE("no such kind");
-}
+bool CreationOrderMatters(Kind kind) { return TraitsOf(kind).creation_order_matters; }
 
 }  // namespace lifecycle::api

@@ -20,29 +20,16 @@ absl::Status Conflict(const api::Key& key) {
   return api::ToStatus({409, api::kConflict, absl::StrCat(api::ShortName(key), " has changed")});
 }
 
-const char* VerbOf(const api::Request& request) {
-  switch (request.verb) {
-    case api::Verb::kCreate:
-      return "create ";
-    case api::Verb::kUpdate:
-      return "update ";
-    case api::Verb::kPatch:
-      return "patch ";
-    case api::Verb::kDelete:
-      break;
-  }
-  return "delete ";
-}
-
 std::string WriteLabel(const api::Request& request) {
   const bool status = request.subresource == api::Subresource::kStatus;
-  return absl::StrCat(VerbOf(request), api::ShortName(request.key), status ? " status" : "");
+  return absl::StrCat(api::VerbName(request.verb), " ", api::ShortName(request.key),
+                      status ? " status" : "");
 }
 
 std::string ChangeLabel(const api::Request& request) {
   const bool status = request.subresource == api::Subresource::kStatus;
-  std::string text =
-      absl::StrCat(VerbOf(request), status ? "status " : "", api::ShortName(request.key));
+  std::string text = absl::StrCat(api::VerbName(request.verb), " ", status ? "status " : "",
+                                  api::ShortName(request.key));
   for (const api::FieldPath& path : request.changed) absl::StrAppend(&text, " ", path.ToString());
   return text;
 }

@@ -9,7 +9,7 @@ std::vector<WriteDeclaration> DeclaredWrites() {
   return {
       {.name = "plan-chunk-created",
        .kinds = "PtahSchemaPlanChunk",
-       .creates = true,
+       .verb = Verb::kCreate,
        .title = "chunk of the plan",
        .does = "stores a chunk of the plan",
        .definition = "Stores one chunk of a schema's plan. Chunks are created in index order.",

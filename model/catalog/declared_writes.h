@@ -8,16 +8,21 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "lifecycle/api/env.h"
 
 namespace model {
 
+using lifecycle::api::Verb;
+
 struct WriteDeclaration {
-  absl::string_view name;   // Unique among all writes: "receipt-written".
-  absl::string_view kinds;  // Separated by spaces: "PtahSchema PtahMigration".
-  bool creates = false;     // It creates the object. Otherwise it updates one.
+  absl::string_view name;     // Unique among all writes: "receipt-written".
+  absl::string_view kinds;    // Separated by spaces: "PtahSchema PtahMigration".
+  Verb verb = Verb::kUpdate;  // Or kCreate or kDelete. A patch counts as an update.
   // JSON paths, separated by spaces: "status.note metadata.annotations[example.com/receipt]". A
   // request is this write if it changes a field at or below one of them, and is no recognized
-  // write. A create must set such a field, unless there are none. A key may end in "*".
+  // write. The object of a create or a delete must have such a field, unless there are none. A key
+  // may end in "*".
+  // "spec.type=pin" also requires that value of a string, to tell the objects of one kind apart.
   absl::string_view fields = {};
   absl::string_view title;  // A short noun phrase for tables: "audit receipt".
   absl::string_view does;   // A verb phrase for traces: "writes the audit receipt".

@@ -165,6 +165,9 @@ struct WriteContext {
   bool created_in_this_pass = false;  // The pass sent the create of the Job whose UID it records.
 };
 
+// Returns the verb with which the request is declared. A patch counts as an update.
+lifecycle::api::Verb DeclaredVerbOf(const lifecycle::api::Request& request);
+
 // Classifies a stored change. The result is never empty. `before` is null for a create, and `after`
 // is null if the object was removed.
 WriteSet WritesOf(const lifecycle::api::Request& request, sim::Handle before, sim::Handle after,

@@ -343,8 +343,9 @@ void WriteIsWhole(const CheckContext& context, Findings& findings) {
   if (sim::PrunedFields(context.world).empty())
     wrong = MissingFieldOf(write.writes, write.before, write.after, *context.trace.concessions);
   if (!wrong.empty()) wrong = "the manager makes the write " + wrong;
-  if (write.request.verb == api::Verb::kDelete)
-    wrong = "deletes " + api::ShortName(write.request.key);
+  if (write.request.verb == api::Verb::kDelete && write.writes.Has(Write::kUndeclared))
+    wrong =
+        absl::StrCat("deletes ", api::ShortName(write.request.key), ", which is no declared write");
   const auto damaged =
       std::ranges::find_if(context.undeclared, std::bind_front(DamagesRecord, std::cref(write)));
   if (wrong.empty() && damaged != context.undeclared.end()) {
@@ -383,7 +384,8 @@ std::vector<PropertyInfo> WriteInvariants() {
        .risk = Risk::kUnforeseen,
        .definition = "A write stores all the fields that belong together, and deletes or changes "
                      "nothing else on which recovery depends.",
-       .check = "At each stored write, unless an outdated CRD prunes it.",
+       .check = "At each stored write, unless an outdated CRD prunes it. A delete must be "
+                "declared.",
        .at_write = {WriteIsWhole}},
       {.name = "stop-loses-no-write",
        .level = Level::kInvariant,

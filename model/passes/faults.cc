@@ -114,20 +114,6 @@ sim::Handle StoredAt(const sim::World& world, const api::Key& key) {
 
 }  // namespace
 
-absl::string_view VerbName(api::Verb verb) {
-  switch (verb) {
-    case api::Verb::kCreate:
-      return "create";
-    case api::Verb::kUpdate:
-      return "update";
-    case api::Verb::kPatch:
-      return "patch";
-    case api::Verb::kDelete:
-      return "delete";
-  }
-  return "";
-}
-
 absl::string_view WriteFaultName(WriteFault write_fault) {
   switch (write_fault) {
     case WriteFault::kNone:
@@ -165,7 +151,7 @@ std::vector<WriteFault> WriteFaultsOf(const api::Request& request) {
 }
 
 std::string RequestText(const api::Request& request) {
-  return absl::StrCat(sim::VerbName(request.verb), " ", api::ShortName(request.key),
+  return absl::StrCat(api::VerbName(request.verb), " ", api::ShortName(request.key),
                       request.subresource == api::Subresource::kStatus ? " status" : "");
 }
 

@@ -24,9 +24,6 @@
 
 namespace model {
 
-// Returns the verb as RBAC names it, such as "patch".
-absl::string_view VerbName(lifecycle::api::Verb verb);
-
 // Returns the name used in reports and schedules, such as "response lost, stored".
 absl::string_view WriteFaultName(WriteFault write_fault);
 

@@ -55,6 +55,17 @@ std::string LastWordsOf(absl::string_view path) {
   return words;
 }
 
+// The words of a declaration. An update, which is the default, has no `name` and no `adjective`.
+struct VerbTexts {
+  absl::string_view name, adjective, participle, does;
+};
+
+VerbTexts TextsOf(lifecycle::api::Verb verb) {
+  if (verb == lifecycle::api::Verb::kCreate) return {"kCreate", "new", "created", "Creates"};
+  if (verb == lifecycle::api::Verb::kDelete) return {"kDelete", "deleted", "deleted", "Deletes"};
+  return {"", "", "written", "Writes"};
+}
+
 }  // namespace
 
 NewWrite NewWriteOf(const SentWrite& write) {
@@ -62,7 +73,7 @@ NewWrite NewWriteOf(const SentWrite& write) {
   const bool is_of_schema = write.trace.resource.kind == api::Kind::kPtahSchema;
   NewWrite added = {.sources = {write.source()},
                     .kinds = {api::KindName(write.request.key.kind)},
-                    .creates = write.request.verb == api::Verb::kCreate,
+                    .verb = DeclaredVerbOf(write.request),
                     .fields = {},
                     .schema = is_of_schema,
                     .migration = !is_of_schema};
@@ -77,7 +88,7 @@ NewWrite NewWriteOf(const SentWrite& write) {
 
 void AddNewWrite(NewWrite write, std::vector<NewWrite>& known) {
   const auto is_the_same = [&](const NewWrite& other) {
-    return other.creates == write.creates &&
+    return other.verb == write.verb &&
            (Intersect(other.sources, write.sources) || Intersect(other.fields, write.fields));
   };
   for (auto same = absl::c_find_if(known, is_the_same); same != known.end();
@@ -94,7 +105,7 @@ void AddNewWrite(NewWrite write, std::vector<NewWrite>& known) {
 }
 
 std::string DescribeNewWrite(const NewWrite& write) {
-  return absl::StrCat(write.creates ? "creates a " : "updates a ",
+  return absl::StrCat(lifecycle::api::VerbName(write.verb), "s a ",
                       absl::StrJoin(write.kinds, " or "), write.fields.empty() ? "" : ": ",
                       absl::StrJoin(OutermostFields(write), ", "));
 }
@@ -103,19 +114,19 @@ std::string DeclarationOf(const NewWrite& write) {
   const std::vector<std::string> fields = OutermostFields(write);
   const std::string& kind = *write.kinds.begin();
   const std::string noun = LastWordsOf(fields.empty() ? kind : fields.front());
-  const char* verb = write.creates ? "creates " : "writes ";
+  const VerbTexts verb = TextsOf(write.verb);
   const auto text = [](absl::string_view field, absl::string_view value) {
     return absl::StrCat(".", field, " = \"", value, "\"");
   };
-  std::vector<std::string> entries = {
-      text("name", noun + (write.creates ? "-created" : "-written")),
-      text("kinds", absl::StrJoin(write.kinds, " "))};
-  if (write.creates) entries.push_back(".creates = true");
+  std::vector<std::string> entries = {text("name", absl::StrCat(noun, "-", verb.participle)),
+                                      text("kinds", absl::StrJoin(write.kinds, " "))};
+  if (!verb.name.empty()) entries.push_back(absl::StrCat(".verb = Verb::", verb.name));
   if (!fields.empty()) entries.push_back(text("fields", absl::StrJoin(fields, " ")));
-  entries.push_back(text("title", write.creates ? absl::StrCat("new ", kind, ": ", noun) : noun));
-  entries.push_back(text("does", verb + noun));
-  entries.push_back(
-      text("definition", absl::StrCat(write.creates ? "Creates " : "Writes ", noun, ".")));
+  entries.push_back(text("title", verb.adjective.empty()
+                                      ? noun
+                                      : absl::StrCat(verb.adjective, " ", kind, ": ", noun)));
+  entries.push_back(text("does", absl::StrCat(absl::AsciiStrToLower(verb.does), " ", noun)));
+  entries.push_back(text("definition", absl::StrCat(verb.does, " ", noun, ".")));
   if (!write.schema) entries.push_back(".schema = false");
   if (!write.migration) entries.push_back(".migration = false");
   return absl::StrCat("{", absl::StrJoin(entries, ",\n "), "},");

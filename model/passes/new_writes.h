@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "lifecycle/api/env.h"
+
 namespace model {
 
 struct SentWrite;
@@ -18,9 +20,9 @@ struct SentWrite;
 struct NewWrite {
   std::set<std::string> sources;  // "lifecycle/migration/settle.cc:199".
   std::set<std::string> kinds;    // "PtahMigration".
-  bool creates = false;
-  std::set<std::string> fields;  // JSON paths.
-  bool schema = false;           // Whether a pass of this family has made it.
+  lifecycle::api::Verb verb = lifecycle::api::Verb::kUpdate;  // Never kPatch.
+  std::set<std::string> fields;                               // JSON paths.
+  bool schema = false;  // Whether a pass of this family has made it.
   bool migration = false;
 };
 

@@ -42,5 +42,18 @@ TEST(NewWritesTest, ADeclarationIsNamedAfterItsField) {
  .schema = false},)");
 }
 
+TEST(NewWritesTest, ADeleteIsReportedAndDeclaredAsOne) {
+  const NewWrite write = {.sources = {"a.cc:1"},
+                          .kinds = {"PtahMigrationPlan"},
+                          .verb = lifecycle::api::Verb::kDelete,
+                          .fields = {},
+                          .migration = true};
+  EXPECT_EQ(DescribeNewWrite(write), "deletes a PtahMigrationPlan");
+  EXPECT_NE(DeclarationOf(write).find(".verb = Verb::kDelete,"), std::string::npos);
+  std::vector<NewWrite> writes = {MigrationUpdate("a.cc:1", {"status.note"})};
+  AddNewWrite(write, writes);
+  EXPECT_EQ(writes.size(), 2u);
+}
+
 }  // namespace
 }  // namespace model

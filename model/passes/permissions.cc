@@ -7,7 +7,6 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/errors.h"
-#include "model/passes/faults.h"
 #include "sim/apiserver/api_errors.h"
 #include "sim/rbac/rbac.h"
 

@@ -21,6 +21,7 @@ namespace api = lifecycle::api;
 
 // Whether the request body holds a claim with the dispatch mark.
 bool IsMarked(const api::Request& request) {
+  if (request.body == nullptr) return false;
   if (request.key.kind == api::Kind::kPtahSchema) {
     const auto& schema = static_cast<const api::PtahSchema&>(*request.body);
     return schema.status().active_operation().dispatch_started();

@@ -68,7 +68,7 @@ absl::StatusOr<std::set<std::string>> ServedResources(const Process& process) {
 
 absl::Status CheckDefinitions(const std::set<std::string>& served) {
   std::vector<std::string> missing;
-  for (const api::Kind kind : api::kAllKinds) {
+  for (const api::Kind kind : api::DefaultKinds()) {
     const std::string needed =
         kube::PluralOf(kind) + (api::HasStatusSubresource(kind) ? "/status" : "");
     if (api::IsCustom(kind) && !served.contains(needed)) missing.push_back(api::KindName(kind));
@@ -81,7 +81,7 @@ absl::Status CheckDefinitions(const std::set<std::string>& served) {
 
 absl::Status CheckFields(const Process& process) {
   kube::ApiClient client(process.credentials, process.stop);
-  for (const api::Kind kind : api::kAllKinds) {
+  for (const api::Kind kind : api::DefaultKinds()) {
     if (!api::IsCustom(kind)) continue;
     const absl::StatusOr<kube::Json> definition = client.ReadDefinition(kind);
     if (!definition.ok()) {
@@ -106,7 +106,7 @@ absl::Status CheckCluster(Process& process) {
     RETURN_IF_ERROR(CheckFields(process));
   }
   std::set<api::Kind> undefined;
-  for (const api::Kind kind : api::kAllKinds) {
+  for (const api::Kind kind : api::DefaultKinds()) {
     if (api::IsCustom(kind) && !served.contains(kube::PluralOf(kind))) undefined.insert(kind);
   }
   const api::Configuration& configuration = process.options.configuration;

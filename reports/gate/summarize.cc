@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/schedule.h"
 #include "model/catalog/assumptions.h"
+#include "model/catalog/declared_writes.h"
 #include "model/catalog/safety_records.h"
 #include "model/catalog/writes.h"
 #include "model/judge/properties.h"
@@ -202,7 +203,8 @@ NewWriteReport ToProto(const model::NewWrite& write) {
   NewWriteReport proto;
   proto.mutable_sources()->Add(write.sources.begin(), write.sources.end());
   proto.mutable_kinds()->Add(write.kinds.begin(), write.kinds.end());
-  proto.set_creates(write.creates);
+  proto.set_creates(write.verb == model::Verb::kCreate);
+  proto.set_deletes(write.verb == model::Verb::kDelete);
   proto.mutable_fields()->Add(write.fields.begin(), write.fields.end());
   proto.set_schema(write.schema);
   proto.set_migration(write.migration);
@@ -212,7 +214,9 @@ NewWriteReport ToProto(const model::NewWrite& write) {
 model::NewWrite FromProto(const NewWriteReport& proto) {
   return {.sources = {proto.sources().begin(), proto.sources().end()},
           .kinds = {proto.kinds().begin(), proto.kinds().end()},
-          .creates = proto.creates(),
+          .verb = proto.creates()   ? model::Verb::kCreate
+                  : proto.deletes() ? model::Verb::kDelete
+                                    : model::Verb::kUpdate,
           .fields = {proto.fields().begin(), proto.fields().end()},
           .schema = proto.schema(),
           .migration = proto.migration()};

@@ -77,18 +77,4 @@ absl::Status RefusalError(uint8_t index, const api::Request& request) {
   return api::DecodeError(row.code, status.dump());
 }
 
-const char* VerbName(api::Verb verb) {
-  switch (verb) {
-    case api::Verb::kCreate:
-      return "create";
-    case api::Verb::kUpdate:
-      return "update";
-    case api::Verb::kPatch:
-      return "patch";
-    case api::Verb::kDelete:
-      return "delete";
-  }
-  return "";
-}
-
 }  // namespace sim

@@ -36,9 +36,6 @@ uint8_t RefusalNamed(absl::string_view name);
 // Returns the error that the manager's client makes of that row's answer to `request`.
 absl::Status RefusalError(uint8_t index, const lifecycle::api::Request& request);
 
-// Returns "create", "update", "patch" or "delete".
-const char* VerbName(lifecycle::api::Verb verb);
-
 }  // namespace sim
 
 #endif  // SIM_APISERVER_REFUSALS_H_

@@ -68,17 +68,10 @@ absl::Status ValidateOperatorKind(const api::Key& key, const Message& before,
         return InvalidError(key, "spec.engine: Invalid value: \"string\": engine is immutable");
       }
       return absl::OkStatus();
-    // These kinds have immutable specs.
-    case api::Kind::kPtahSchemaPlan:
-    case api::Kind::kPtahSchemaPlanChunk:
-    case api::Kind::kPtahMigrationPlan:
-    case api::Kind::kPtahSchemaApproval:
-    case api::Kind::kPtahMigrationApproval:
-    case api::Kind::kPtahMigrationRunAcknowledgment:
-      if (SameSpec(before, after)) return absl::OkStatus();
-      return InvalidError(key, "spec: Invalid value: \"object\": spec is immutable");
     default:
-      return absl::OkStatus();
+      if (!api::TraitsOf(key.kind).has_immutable_spec || SameSpec(before, after))
+        return absl::OkStatus();
+      return InvalidError(key, "spec: Invalid value: \"object\": spec is immutable");
   }
 }
 

@@ -101,18 +101,9 @@ bool Wakes(const World& world, const api::Key& resource, Handle before, Handle a
     case api::Kind::kPtahRealm:
       // A migration is woken by every realm, a schema by the one it names.
       return !schema || InterestsOf(world, resource).realm == changed.key.name;
-    case api::Kind::kPtahSchemaPlan:
-    case api::Kind::kPtahSchemaPlanChunk:
-    case api::Kind::kPtahMigrationPlan:
-    case api::Kind::kLease:
-    case api::Kind::kPod:
-    case api::Kind::kServiceAccount:
-    case api::Kind::kLimitRange:
-    case api::Kind::kRuntimeClass:
-    case api::Kind::kPriorityClass:
+    default:  // The manager watches no other kind.
       return false;
   }
-  return false;
 }
 
 }  // namespace

@@ -163,9 +163,10 @@ void CheckOwnership(const CheckContext& context, const api::ObjectMeta& meta, Fi
 }  // namespace
 
 bool IsSpecified(const SentWrite& write) {
-  const bool creates_known_object =
-      write.before == nullptr && write.request.key.kind != api::Kind::kConfigMap;
-  return creates_known_object || !HasUnrecognized(write.writes);
+  // A chunk is the only object of a declared write whose fields these checks know.
+  const bool creates_chunk =
+      write.before == nullptr && write.request.key.kind == api::Kind::kPtahSchemaPlanChunk;
+  return creates_chunk || !HasUnrecognized(write.writes);
 }
 
 void CheckObject(const CheckContext& context, Fields& fields) {

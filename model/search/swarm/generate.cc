@@ -236,7 +236,7 @@ class ScenarioDraw {
 
   void DrawFieldMutations() {
     if (!random_.Percent(10)) return;
-    const auto& kinds = lifecycle::api::kAllKinds;
+    const std::vector<Kind> kinds = lifecycle::api::DefaultKinds();
     // Half of the edits go to the objects that hold the operator's records.
     const Kind kind = random_.Percent(50)
                           ? random_.OneOf({Kind::kPtahSchema, Kind::kPtahMigration, Kind::kLease})

@@ -27,7 +27,7 @@ TEST(DrawScenarioTest, DrawsValidScenariosFromTheWholeVocabulary) {
     EXPECT_TRUE(absl::StrContains(all, absl::StrCat("'", sim::ActName(act), "'")))
         << sim::ActName(act);
   }
-  for (const lifecycle::api::Kind kind : lifecycle::api::kAllKinds) {
+  for (const lifecycle::api::Kind kind : lifecycle::api::DefaultKinds()) {
     EXPECT_TRUE(absl::StrContains(all, sim::AlterActName(kind) + "'")) << sim::AlterActName(kind);
   }
   const google::protobuf::Descriptor& world = *Scenario::World::descriptor();
