@@ -18,9 +18,7 @@ commands
   tbreak *(*(void **) &stopgap_chosen_entry)
   # At that address, the function has not stored its arguments yet.
   commands
-    silent
     next
-    frame
   end
   continue
 end
