@@ -59,6 +59,11 @@ class TestLineRules:
         _, good = LINES[name]
         assert broken_rules(("sim/clock.cc", good)) == []
 
+    def test_only_the_file_of_results_reads_a_log(self):
+        line = "world.logs.Get(uid);"
+        assert broken_rules(("model/checks/outcome.cc", line)) == ["checks_read_no_logs"]
+        assert broken_rules(("model/passes/result.cc", line)) == []
+
     def test_nolint_suppresses_only_the_named_rule(self):
         line = "absl::Time t = absl::Now();"
         excused = "// Only printed. NOLINT(clock)\n" + line

@@ -152,11 +152,6 @@ PATTERN_RULES = (
          "differs by flags and host; use integers, with the unit in the name", _simulation),
     Rule("environment", r"\b(?:std::)?getenv\s*\(",
          "a hidden input; pass the value through the constructor", _simulation),
-    # Checks.
-    Rule("result", r"\bPodLog\b|(?:\.|->)logs\b",
-         "a result may be kept elsewhere; use model/passes/result.h",
-         lambda file: _library(file) and _within(
-             file.path, ("model/checks", "model/guarantees", "model/judge", "model/table"))),
     # Style.
     Rule("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
          "disabled under -c opt; use STOPGAP_CHECK from base/check.h"),
@@ -269,6 +264,16 @@ def api_server_is_generic(files):
             if "Ptah" in line:
                 yield Finding(file.path, index + 1,
                               "sim/apiserver/ must stay generic; use sim/apiserver/hooks.h")
+
+
+def checks_read_no_logs(files):
+    """A check that reads a Pod's log by itself falls silent once results are kept elsewhere."""
+    directories = ("model/checks", "model/guarantees", "model/judge", "model/table")
+    for file in files:
+        is_check = _library(file) and _within(file.path, directories)
+        for index, line in enumerate(file.code if is_check else ()):
+            if re.search(r"\bPodLog\b|(?:\.|->)logs\b", line):
+                yield Finding(file.path, index + 1, "find a result with model/passes/result.h")
 
 
 def checks_are_independent(files):
@@ -434,7 +439,7 @@ def ruff(files, root):
 PROGRAMS = (formatting, shellcheck)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
-          unique_test_names, enumerators_are_names, names_exist,
+          checks_read_no_logs, unique_test_names, enumerators_are_names, names_exist,
           links_resolve)
 RULES = {rule.name: rule.check for rule in PATTERN_RULES} | {rule.__name__: rule for rule in LAYOUT}
 
