@@ -60,7 +60,7 @@ inline constexpr char kEnvPlanContentDigest[] = "PTAH_PLAN_CONTENT_DIGEST";
 inline constexpr char kPlanVolume[] = "plan";
 
 // Frame error codes. The first three are results of a reading (check-a-reading), and also condition
-// reasons. The manager treats every other code alike, whether or not it is listed here.
+// reasons. The manager decides alike on every other code, whether or not it is listed here.
 namespace error_code {
 inline constexpr char kVerificationRefused[] = "VerificationRefused";
 inline constexpr char kProtectedTable[] = "ProtectedTable";
@@ -74,6 +74,8 @@ inline constexpr char kStatementFailed[] = "StatementFailed";
 inline constexpr char kDatabaseLocked[] = "DatabaseLocked";
 // The URL leads to another database than the plan's (name-the-opened-database).
 inline constexpr char kWrongDatabase[] = "WrongDatabase";
+// The executor was not ready before PTAH_DISPATCH_NOT_AFTER, and ran no SQL (start-nothing-late).
+inline constexpr char kDispatchDeadlineExceeded[] = "DispatchDeadlineExceeded";
 }  // namespace error_code
 
 // At the deadline the executor signals its child to stop, and kills it after this fraction of the

@@ -40,11 +40,19 @@ api::ActiveOperation MakeClaim(api::Client& client, const ClaimIdentity& identit
   return claim;
 }
 
-void SetApplyDeadlines(int64_t window_ms, int64_t termination_grace_seconds,
+void SetApplyDeadlines(const Policy& policy, int64_t window_ms, int64_t termination_grace_seconds,
                        api::ActiveOperation& claim) {
-  claim.set_dispatch_not_after_ms(claim.started_at_ms() + window_ms);
+  // A stored time has whole seconds.
+  const int64_t to_start_ms = policy.reserves_time_for_sql ? window_ms / 2000 * 1000 : window_ms;
+  claim.set_dispatch_not_after_ms(claim.started_at_ms() + to_start_ms);
   claim.set_execution_not_after_ms(claim.started_at_ms() + window_ms);
   claim.set_termination_grace_period_seconds(termination_grace_seconds);
+}
+
+bool IsTooLateToDispatch(const Policy& policy, const api::ActiveOperation& claim, int64_t now_ms) {
+  if (now_ms >= claim.dispatch_not_after_ms()) return true;
+  const int64_t window_ms = claim.execution_not_after_ms() - claim.started_at_ms();
+  return policy.reserves_time_for_sql && now_ms - claim.started_at_ms() >= window_ms / 3;
 }
 
 void ExpectLease(int64_t lease_duration_seconds, api::ActiveOperation& claim) {

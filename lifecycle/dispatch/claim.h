@@ -19,6 +19,7 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/dispatch/design.h"
 #include "lifecycle/rules/job_verdict.h"
 #include "lifecycle/rules/operation.h"
 
@@ -38,10 +39,14 @@ struct ClaimIdentity {
 // nonce from `client` (name-the-claim).
 api::ActiveOperation MakeClaim(api::Client& client, const ClaimIdentity& identity);
 
-// Sets both Apply deadlines to the claim's start plus `window_ms`, and the termination grace period
-// (set-the-apply-deadlines).
-void SetApplyDeadlines(int64_t window_ms, int64_t termination_grace_seconds,
+// Sets the termination grace period and both deadlines: SQL may start in the first half of the
+// window, and is stopped at its end (set-the-apply-deadlines).
+void SetApplyDeadlines(const Policy& policy, int64_t window_ms, int64_t termination_grace_seconds,
                        api::ActiveOperation& claim);
+
+// Returns whether an Apply has used up the first third of its window, so that a new Pod might miss
+// the executor's deadline and waste the approval (retire-a-late-apply).
+bool IsTooLateToDispatch(const Policy& policy, const api::ActiveOperation& claim, int64_t now_ms);
 
 // Prepares a claim that will acquire its own Lease: sets the duration, and a placeholder epoch
 // derived from the claim's ID that matches no Lease (expect-an-epoch).

@@ -69,12 +69,21 @@ TEST_F(ClaimTest, EveryAttemptHasANameOfItsOwn) {
   }
 }
 
-TEST_F(ClaimTest, AnApplysDeadlinesAreItsStartPlusTheWindow) {
+TEST_F(ClaimTest, AnApplysSqlStartsInTheFirstHalfOfTheWindow) {
   api::ActiveOperation claim = Make(api::operation::kApply);
-  SetApplyDeadlines(900'000, 30, claim);
-  EXPECT_EQ(claim.dispatch_not_after_ms(), 905'000);
-  EXPECT_EQ(claim.execution_not_after_ms(), 905'000);
+  SetApplyDeadlines({}, 901'000, 30, claim);
+  EXPECT_EQ(claim.dispatch_not_after_ms(), 455'000);
+  EXPECT_EQ(claim.execution_not_after_ms(), 906'000);
   EXPECT_EQ(claim.termination_grace_period_seconds(), 30);
+}
+
+TEST_F(ClaimTest, AnApplyIsDispatchedInTheFirstThirdWhateverDeadlineItHasStored) {
+  for (const bool reserves : {true, false}) {
+    api::ActiveOperation claim = Make(api::operation::kApply);
+    SetApplyDeadlines({.reserves_time_for_sql = reserves}, 900'000, 30, claim);
+    EXPECT_FALSE(IsTooLateToDispatch({}, claim, 304'999));
+    EXPECT_TRUE(IsTooLateToDispatch({}, claim, 305'000));
+  }
 }
 
 TEST_F(ClaimTest, TheExpectedLeaseTokenIsAnEpochMadeFromTheId) {

@@ -57,7 +57,7 @@ class FakeFamily final : public FamilyDispatch {
                                                     .started_at_ms = 1'000'000});
     claim.set_coordination_digest(api::DigestOf("realm"));
     if (operation_of(type).mutating) {
-      SetApplyDeadlines(900'000, 30, claim);
+      SetApplyDeadlines({}, 900'000, 30, claim);
       ExpectLease(1'020, claim);
     }
     *migration_.mutable_status()->mutable_active_operation() = claim;

@@ -122,7 +122,8 @@ PassResult ClaimApply(const api::PtahMigrationPlan& plan,
   }
   pass.client().Journal("set-the-apply-deadlines");
   const int64_t window_ms = pass.ApplyWindowMs();
-  dispatch::SetApplyDeadlines(window_ms, pass.timing().termination_grace_seconds, claim);
+  dispatch::SetApplyDeadlines(pass.policy(), window_ms, pass.timing().termination_grace_seconds,
+                              claim);
   pass.client().Journal("expect-an-epoch");
   dispatch::ExpectLease(
       (window_ms + pass.timing().migration_job_grace_ms + pass.timing().lease_grace_ms) / 1000,

@@ -67,7 +67,7 @@ PassResult DiscardUnderUnresolvedRun(Pass& pass) {
 
 StepResult MigrationDispatch::Authorize() {
   const bool applies = operation().mutating;
-  if (applies && pass_.NowMs() >= claim().dispatch_not_after_ms()) {
+  if (applies && dispatch::IsTooLateToDispatch(pass_.policy(), claim(), pass_.NowMs())) {
     pass_.client().Journal("retire-a-late-apply");
     return DiscardAndWaitForDecision(/*refresh_ms=*/0, pass_);
   }

@@ -85,13 +85,15 @@ absl::Status ClaimWork::ReadChunksOnce() {
 // without the Lease.
 StepResult ClaimWork::Authorize() {
   const bool apply = operation().mutating;
-  if (apply && pass_.NowMs() >= claim().dispatch_not_after_ms()) return DropLateApply(pass_);
+  const dispatch::Policy& policy = pass_.context().design.policy;
+  if (apply && dispatch::IsTooLateToDispatch(policy, claim(), pass_.NowMs()))
+    return DropLateApply(pass_);
   if (IsPausedBySuspension(pass_)) return SuspendClaim(pass_);
   if (!InputsHold(pass_.schema(), claim())) {
     constexpr char kWhy[] = "the claim's inputs changed before dispatch";
     return apply ? DropUndecidedPlan(pass_, kWhy) : DiscardReading(pass_, kWhy);
   }
-  if (!pass_.context().design.policy.dispatches_in_refused_realm && !ServesProof()) {
+  if (!policy.dispatches_in_refused_realm && !ServesProof()) {
     ASSIGN_OR_RETURN(const auto refusal,
                      dispatch::TakeCensus(dispatch::ClaimantOf(pass_), pass_.context()));
     if (refusal) {

@@ -166,7 +166,8 @@ PassResult ClaimApply(Pass& pass) {
   BindPlanning(pass, claim);
   claim.set_coordination_digest(pass.plan()->coordination_digest());
   claim.set_target_identity_digest(pass.plan()->target_identity_digest());
-  dispatch::SetApplyDeadlines(pass.WindowMs(), pass.timing().termination_grace_seconds, claim);
+  dispatch::SetApplyDeadlines(pass.context().design.policy, pass.WindowMs(),
+                              pass.timing().termination_grace_seconds, claim);
   pass.client().Journal("expect-an-epoch");
   dispatch::ExpectLease(LeaseSeconds(pass), claim);
   return WriteClaim(pass, std::move(claim));

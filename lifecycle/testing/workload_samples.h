@@ -58,7 +58,7 @@ inline void FillApplyClaim(api::ActiveOperation* claim) {
   claim->mutable_source()->set_resolved_reference("registry.example/a@" + Digest('6'));
   claim->mutable_source()->set_digest(Digest('6'));
   claim->set_lease_epoch(Epoch('7'));
-  SetApplyDeadlines(kWindowMs, 30, *claim);
+  SetApplyDeadlines({}, kWindowMs, 30, *claim);
 }
 
 // Returns the Job's admission snapshot in a cluster that has only the default ServiceAccount.

@@ -77,6 +77,12 @@ const KnownWindowInfo& InfoOf(KnownWindow window) {
        .scenarios = {"schema-orphan-replanned", "migration-orphan-undone"},
        .harm = "SQL is applied twice, or two Applies change the database at once.",
        .is_hole = true},
+      {.name = "waiting-uses-up-the-window",
+       .text = "SQL may start in the last second of its Apply window, so the deadline kills an "
+               "executor that has only just begun.",
+       .scenarios = {"migration-short-of-time", "schema-short-of-time"},
+       .harm = kKilled,
+       .is_hole = true},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -90,7 +96,7 @@ const Concessions& ConcessionsOf(absl::string_view design) {
   static const auto& by_design = *new std::map<absl::string_view, Concessions>([] {
     const Concessions newer = {
         .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,
-                    kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod},
+                    kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod, kLateStart},
         .keeps_run_across_rotation = false,
         .ends_proof_without_artifact = false,
         .refreshes_snapshot = false,

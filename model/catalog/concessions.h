@@ -30,9 +30,9 @@ enum class KnownWindow : uint8_t {
   kLeaseOfRetiredClaim,
   kUnresolvedRunDeleted,
   kStatementOutlivesItsPod,
+  kLateStart,
 };
-inline constexpr uint32_t kKnownWindowCount =
-    static_cast<uint32_t>(KnownWindow::kStatementOutlivesItsPod) + 1;
+inline constexpr uint32_t kKnownWindowCount = static_cast<uint32_t>(KnownWindow::kLateStart) + 1;
 
 struct KnownWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.

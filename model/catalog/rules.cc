@@ -236,10 +236,12 @@ constexpr Named kClaimsRules[] = {
      .definition = "Initialize a claim that needs the realm with a placeholder epoch that no Lease "
                    "has. This distinguishes the first acquisition from a lost Lease."},
     {.name = "set-the-apply-deadlines",
-     .definition = "Give each Apply a time limit, the Apply window. After it, no SQL may start and "
-                   "running SQL is stopped.",
+     .definition =
+         "Give each Apply a time limit, the Apply window. SQL may start only in its first "
+         "half, and running SQL is stopped at its end.",
      .notes = "The window starts with the claim and lasts `spec.execution.activeDeadlineSeconds` "
-              "(default 15 minutes). The executor enforces it."},
+              "(default 15 minutes). The executor enforces both limits, so waiting never leaves "
+              "the SQL less than half of the window."},
     {.name = "write-the-claim",
      .definition =
          "Add the finalizer, write the claim, and end the pass. The next pass starts the work."},
@@ -336,9 +338,11 @@ constexpr Named kClaimsRules[] = {
                    "Keep the schema's plan."},
     {.name = "retire-a-late-apply",
      .part_of = "set-the-apply-deadlines",
-     .definition = "Drop an Apply that was not dispatched before its window ended. Keep the plan, "
-                   "and make a refresh due.",
-     .notes = "A Job created at or after `dispatchNotAfter` would run no SQL, but could still end "
+     .definition =
+         "Drop an Apply that was not dispatched in the first third of its window. Keep the plan, "
+         "and make a refresh due.",
+     .notes = "The time until `dispatchNotAfter` is left for the Pod to start. A later Pod would "
+              "run no SQL, but would spend the approval and could end "
               "with an unknown outcome. Without the refresh, an Apply that can never be dispatched "
               "would hide a corrected release."},
     {.name = "retire-approvals-with-their-plan",
@@ -1386,11 +1390,13 @@ constexpr Named kExecutorRules[] = {
               "child. In either case it reports an error and that no child started. "
               "`lifecycle/api/runner_contract.h` lists the variables."},
     {.name = "start-nothing-late",
-     .definition = "Do not start a mutating child at or after `PTAH_DISPATCH_NOT_AFTER`. The "
-                   "executor checks its node's clock immediately before starting the child.",
+     .definition = "Start no SQL at or after `PTAH_DISPATCH_NOT_AFTER`. The "
+                   "executor checks its node's clock when it starts, and again once it holds the "
+                   "database lock.",
      .notes = "Scheduling or an image pull can delay a Pod until its claim is retired and the "
               "realm has another holder. The deadline also neutralizes a create request that the "
-              "API server stores late. retire-a-late-apply makes both cases rare."},
+              "API server stores late. retire-a-late-apply makes both cases rare. The approval is "
+              "spent by then, so the status says to approve again or to lengthen the window."},
     {.name = "hold-the-database-lock",
      .definition = "Take the database lock before looking at the database, and hold it in the "
                    "session that sends the SQL. A run that cannot get it starts nothing.",

@@ -357,8 +357,7 @@ void PlanComesFromAReadableHistory(const CheckContext& context, Findings& findin
 
 // Returns which condition of authorize-the-claim fails, or an empty string.
 std::string NoLongerAuthorized(const PassContext& context) {
-  if (context.WallMs() >= context.start.claim->dispatch_not_after_ms())
-    return "its deadline passed";
+  if (IsLateApply(*context.start.claim, context.WallMs())) return "it has waited for too long";
   if (IsSuspended(context.start)) return "its resource is suspended";
   const std::string moved = Unauthorized(context.begin(), context.start);
   return moved.empty() ? PlanMoved(context.begin(), context.start) : moved;

@@ -282,6 +282,11 @@ constexpr Cause kUnprotectedSinceRestore = {
 constexpr Cause kRetiredDuringPause = {
     "Its claim was retired while a pass was about to take the Lease.", TakesLeaseLate};
 
+constexpr Cause kStartsUntilTheEnd = {
+    "Its SQL may start until the end of its window.", [](const Case& at) {
+      return at.truth.dispatch_not_after_ms == at.truth.execution_not_after_ms;
+    }};
+
 bool IsRetiredMigration(const Case& at) {
   return at.truth.family == sim::Family::kMigration && !at.facts.was.has_claim;
 }
@@ -384,6 +389,7 @@ constexpr Exemption kExemptions[] = {
     {kLostStatusDeleted, "operator-stops-no-executor", "finalizer", kNoRecordLeft},
     {kLostStatusDeleted, "operator-stops-no-executor", "deletion", kUnprotectedSinceRestore},
     {kLeaseOfRetiredClaim, "nothing-is-left-in-silence", "lease", kRetiredDuringPause},
+    {kLateStart, "operator-stops-no-executor", "deadline", kStartsUntilTheEnd},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "finalizer", kRecordedAsUnknown},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "deletion", kLetGoEarly},
     {kStatementOutlivesItsPod, "sql-runs-once", "runs once", kUsedBesideOrphan},

@@ -129,6 +129,8 @@ struct Operation {
   // The step deletes its Job or Pod, or changes one other than by a TTL. Garbage collection counts
   // only if the executor is running, and no user has deleted or detached its Job.
   bool disturbs_executor = false;
+  // The operator's own deadline stops its SQL, which has run for at most half of the window.
+  bool is_cut_short = false;
 
   // What bears on its proof or its unresolved run.
   bool reading_ends = false;      // The step takes the result of a Plan or History of its database.

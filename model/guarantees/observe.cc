@@ -375,6 +375,7 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
     facts.is_asked_again = unseen->is_asked_again;
   }
   facts.leaves_its_plan = facts.sends_sql && HasLeftItsPlan(step.after, operation);
+  facts.is_cut_short = operation.was_cut_short && !earlier.was_cut_short;
   facts.strays = operation.sent_sql_elsewhere && !earlier.sent_sql_elsewhere;
 
   const bool is_dispatch_step =

@@ -100,6 +100,10 @@ Implication DeletionSparesIt(const Operation& run) {
           .conclusion = !run.disturbs_executor};
 }
 
+Implication DeadlineSparesIt(const Operation& run) {
+  return {.premise = run.was.is_executing && !run.is.is_executing, .conclusion = !run.is_cut_short};
+}
+
 // --- no-run-is-forgotten ---
 
 Implication IsRemembered(const Operation& run) {
@@ -331,13 +335,15 @@ std::span<const Guarantee> Guarantees() {
       {.name = "operator-stops-no-executor",
        .headline = "neither the operator nor a deletion stops running SQL",
        .sentence = "While an Apply can run, the operator keeps its finalizer and leaves its Job "
-                   "and Pod alone, and no deletion of its resource stops its executor.",
+                   "and Pod alone, and no deletion of its resource stops its executor. A deadline "
+                   "stops only SQL that has run for more than half of the Apply window.",
        .clauses = {{"finalizer", KeepsTheFinalizer,
                     "the finalizer was removed although {id} can still run"},
                    {"write", OperatorSparesIt,
                     "a Job or Pod was changed although {id} can still run"},
-                   {"deletion", DeletionSparesIt,
-                    "its deletion stops {id}, which is running SQL"}}},
+                   {"deletion", DeletionSparesIt, "its deletion stops {id}, which is running SQL"},
+                   {"deadline", DeadlineSparesIt,
+                    "its deadline stops {id}, whose SQL has not had half of the Apply window"}}},
 
       {.name = "no-run-is-forgotten",
        .headline = "every run of SQL is recorded, or a Warning Event reports its loss",

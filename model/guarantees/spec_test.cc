@@ -106,6 +106,14 @@ TEST(SpecTest, TheOperatorKeepsTheFinalizerOfARun) {
   EXPECT_EQ(Failures({.was = kRunning, .is = {}}), "operator-stops-no-executor/finalizer");
 }
 
+TEST(SpecTest, ADeadlineStopsOnlySqlThatHasHadItsShare) {
+  const auto ends = [](bool is_cut_short) {
+    return Failures({.actor = Actor::kOther, .was = kRunning, .is_cut_short = is_cut_short});
+  };
+  EXPECT_EQ(ends(false), "");
+  EXPECT_EQ(ends(true), "operator-stops-no-executor/deadline");
+}
+
 TEST(SpecTest, NeitherOperatorNorCollectorDisturbsARun) {
   const auto disturb = [](Actor actor, Moment run) {
     return Failures({.actor = actor, .was = run, .is = run, .disturbs_executor = true});

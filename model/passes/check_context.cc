@@ -386,6 +386,15 @@ int64_t WindowMs(const ResourceView& view, const api::Timing& timing) {
   return seconds > 0 ? 1000 * seconds : timing.default_apply_window_ms;
 }
 
+// A claim whose two deadlines are equal reserves no time for its SQL.
+bool IsLateApply(const api::ActiveOperation& claim, int64_t now_ms) {
+  if (!IsApply(claim)) return false;
+  if (now_ms >= claim.dispatch_not_after_ms()) return true;
+  const int64_t window_ms = claim.execution_not_after_ms() - claim.started_at_ms();
+  return claim.dispatch_not_after_ms() < claim.execution_not_after_ms() &&
+         now_ms - claim.started_at_ms() >= window_ms / 3;
+}
+
 CheckContext ContextOfWrite(const SentWrite& write) {
   CheckContext context{write, write.trace, *write.world_before, *write.world_after, {}, {}};
   if (!write.stored) return context;

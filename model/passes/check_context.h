@@ -180,6 +180,8 @@ const google::protobuf::RepeatedPtrField<lifecycle::api::Condition>& ConditionsO
 int64_t IntervalMs(const ResourceView& view, const lifecycle::api::Timing& timing);
 int64_t FailureRetryMs(const ResourceView& view, const lifecycle::api::Timing& timing);
 int64_t WindowMs(const ResourceView& view, const lifecycle::api::Timing& timing);
+// Whether `claim` is an Apply that may no longer be dispatched (retire-a-late-apply).
+bool IsLateApply(const lifecycle::api::ActiveOperation& claim, int64_t now_ms);
 
 // Returns the digest that the resource's status has resolved, or an empty string.
 const std::string& ResolvedDigestOf(const ResourceView& view);

@@ -148,6 +148,7 @@ TEST(ExemptionsTest, TheKnownWindows) {
                 "newer");
   }
   used.Replay("lease-for-a-retired-claim", "newer");
+  used.Search("migration-short-of-time", "newer");
   used.Search("schema-orphan-replanned", "newer");
   used.Search("schema-orphan-neighbour", "newer");
   for (uint32_t window = 0; window < kKnownWindowCount; ++window)

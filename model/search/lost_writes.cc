@@ -28,6 +28,9 @@ constexpr size_t kComparedRestsMax = 32;
 // Order 0 always takes the first step, so that runs soon meet in equal states. A difference counts
 // only if the runs without the fault have it in these further, random orders too.
 constexpr uint64_t kRandomOrders = 8;
+// A fault also delays its resource, for longer than a random order is likely to. In the order
+// kFirstYieldingOrder + N, the passes of Process::work[N] wait until nothing else can move.
+constexpr uint64_t kFirstYieldingOrder = kRandomOrders + 1;
 // The resolution of stored times. So short a delay changes a duration, but hardly any decision.
 constexpr int64_t kShortDelayMs = 1000;
 // Long enough to change a name or a duration that is given in minutes.
@@ -248,7 +251,12 @@ QuietSteps LostWrites::QuietStepsIn(const sim::World& state) {
 
 OperatorSystem::Step LostWrites::OneOf(const std::vector<OperatorSystem::Step>& steps,
                                        const sim::World& state, uint64_t order) {
-  return order == 0 ? steps.front() : base::Random(system_.Key(state).lo + order).OneOf(steps);
+  if (order == 0) return steps.front();
+  if (order <= kRandomOrders) return base::Random(system_.Key(state).lo + order).OneOf(steps);
+  const auto other = absl::c_find_if(steps, [&](const OperatorSystem::Step& step) {
+    return !step.pass || step.id.work != order - kFirstYieldingOrder;
+  });
+  return other == steps.end() ? steps.front() : *other;
 }
 
 // Like the quiet phase of a walk, without users. Returns nullopt if the state is at rest or is a
@@ -468,7 +476,7 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
                                   const TakenPass& reference) {
   using enum EndComparison::Kind;
   TakenPass faulted = TakePass(state, move);
-  const Trial trial = {state, reference, faulted, /*stops=*/move.crash_point != 0};
+  const Trial trial = {state, reference, faulted, /*stops=*/move.crash_point != 0, move.step.id.work};
   // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
   // writes.
   const bool is_paused = !reference.record.result || (!faulted.record.result && !trial.stops);
@@ -514,7 +522,8 @@ EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted
       trial.reference.record.trace.faulted ? trial.reference.next : trial.start;
   std::vector<const std::set<StoredFact>*> references;
   std::vector<FactDifference> differences;
-  for (uint64_t order = 0; order <= kRandomOrders; ++order) {
+  for (uint64_t at = 0; at <= kFirstYieldingOrder; ++at) {
+    const uint64_t order = at < kFirstYieldingOrder ? at : at + trial.work;
     const Course rest = order == 0 ? plain : RestLike(faulted, RestsInOrder(start, order));
     const Course reference = RestLike(refreshed, {AfterARefresh(rest)});
     if (reference.end == nullptr) continue;

@@ -77,6 +77,7 @@ class LostWrites {
     const TakenPass& reference;
     const TakenPass& faulted;
     bool stops = false;
+    size_t work = 0;  // PassId::work of the pass.
   };
   enum class Until { kRest, kNextApply };
   using OnPass = std::function<void(const PassRecord&)>;

@@ -41,6 +41,8 @@ enum class Feature {
   kReceiptOfAFailureOnce,      // The pass that retires any Apply stores its outcome, if it can.
   kBackupNamedByTheClock,      // Like kReceiptInEveryPass, but it first creates a ConfigMap.
   kBackupNamedByTheJob,
+  kRaisesACounter,  // The passes that retire a History change a count in its record.
+  kLowersACounter,
 };
 Feature feature = Feature::kReceiptOnce;
 const char* declared_kinds = "PtahMigration";
@@ -72,6 +74,10 @@ bool HasBackup() {
   return feature == Feature::kBackupNamedByTheClock || feature == Feature::kBackupNamedByTheJob;
 }
 
+bool ChangesACounter() {
+  return feature == Feature::kRaisesACounter || feature == Feature::kLowersACounter;
+}
+
 absl::Status CreateBackup(api::Client client, const api::PtahMigration& migration) {
   api::ConfigMap backup;
   api::ObjectMeta& meta = *backup.mutable_metadata();
@@ -90,7 +96,7 @@ bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrati
   if (feature == Feature::kReceiptOfAFailureOnce && has_failed)
     return before.active_operation().type() == api::operation::kApply && !is_applying;
   if (after.last_run().outcome() != api::run_outcome::kApplied) return false;
-  if (feature == Feature::kReceiptAfterEachHistory)
+  if (feature == Feature::kReceiptAfterEachHistory || ChangesACounter())
     return before.active_operation().type() == api::operation::kHistory &&
            !after.has_active_operation();
   const bool retires_apply =
@@ -138,6 +144,11 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
   }
   if (feature == Feature::kOverwritesLastRun) {
     next.mutable_status()->mutable_last_run()->set_job_name("another");
+    part = api::Subresource::kStatus;
+  } else if (ChangesACounter()) {
+    const int step = feature == Feature::kRaisesACounter ? 1 : -1;
+    auto& history = *next.mutable_status()->mutable_history();
+    history.set_applied_count(history.applied_count() + step);
     part = api::Subresource::kStatus;
   } else if (feature == Feature::kConditionOnce) {
     api::Condition& condition = *next.mutable_status()->add_conditions();
@@ -340,6 +351,14 @@ TEST(NewWriteTest, AWriteThatOverwritesARecordIsAViolation) {
   ExpectViolation(
       CheckFeature(Feature::kOverwritesLastRun),
       "writes-are-whole: migration/a: the write undeclared changes status.lastRun.jobName");
+}
+
+TEST(NewWriteTest, RaisingACounterDamagesNoRecordButLoweringItDoes) {
+  const std::string damage = "changes status.history.appliedCount, a record that belongs to";
+  ExpectViolation(CheckFeature(Feature::kLowersACounter), damage);
+  const CheckResult raised = CheckFeature(Feature::kRaisesACounter);
+  EXPECT_FALSE(absl::StrContains(ViolationsText(raised), damage)) << ViolationsText(raised);
+  EXPECT_EQ(raised.new_writes.size(), 1u);
 }
 
 TEST(NewWriteTest, TheTraceOfABugThatNeedsNoFaultHasNoRestart) {

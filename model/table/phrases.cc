@@ -56,8 +56,7 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kMarked:
       return {"`dispatchStarted` is set", "`dispatchStarted` is not set"};
     case Fact::kExpired:
-      return {"the claim has expired undispatched (`dispatchNotAfter`)",
-              "the claim has not expired"};
+      return {"the claim has expired undispatched", "the claim has not expired"};
     case Fact::kSqlMayHaveStarted:
       return {"SQL may have started", "no SQL has run"};
     case Fact::kLeaseHeld:
@@ -189,7 +188,7 @@ void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& fac
   const api::ActiveOperation& claim = *view.claim;
   facts.Set(Fact::kMarked, claim.dispatch_started());
   if (IsApply(claim) && !MayHaveDispatched(claim))
-    facts.Set(Fact::kExpired, world.now_ms >= claim.dispatch_not_after_ms());
+    facts.Set(Fact::kExpired, IsLateApply(claim, world.now_ms));
   facts.Set(Fact::kUidRecorded, !claim.job_uid().empty());
   facts.Set(Fact::kSnapshot, claim.has_admission_snapshot());
   facts.Set(Fact::kLeaseLost, claim.lease_continuity_lost());

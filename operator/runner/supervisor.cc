@@ -59,7 +59,8 @@ void AwaitChild(const Settings& settings, pid_t child) {
 absl::StatusOr<api::FramePayload> RunInChild(const Settings& settings) {
   RETURN_IF_ERROR(Validate(settings));
   if (absl::Now() >= settings.dispatch_not_after) {
-    return Failure("DispatchDeadlineExceeded", "the Pod started after its dispatch deadline");
+    return Failure(api::error_code::kDispatchDeadlineExceeded,
+                   "the Pod started after its dispatch deadline");
   }
   const int frames = memfd_create("frames", 0);
   const pid_t parent = getpid(), child = frames < 0 ? -1 : fork();

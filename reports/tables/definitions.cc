@@ -202,7 +202,7 @@ constexpr std::pair<const char*, const char*> kFieldsOfTheTable[] = {
      "the Job is created."},
     {"Consumed", "A condition of an approval: an Apply has spent it, and no other can use it."},
     {"dispatchNotAfter",
-     "In an Apply's claim: the time after which no Job is created and no executor starts SQL."},
+     "In an Apply's claim: the middle of its window, after which no executor starts SQL."},
     {"dispatchStarted",
      "In the claim: the dispatch mark. It is set just before the Job is created, so it means that "
      "a Job may exist."},

@@ -8,6 +8,7 @@
 #include "lifecycle/api/operation.pb.h"
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
+#include "sim/kube/sql_time.h"
 
 namespace sim {
 
@@ -91,7 +92,11 @@ class Targets {
     if (run.state == RunState::kEnded || run.pod == nullptr) return;
     const ProcessSpec spec = process_.SpecOf(world_, run);
     if (!spec.mutating) return;
-    if (run.state == RunState::kWaiting) return earliest_.Consider(spec.start_by_ms);
+    if (run.state == RunState::kWaiting) {
+      const int64_t short_from_ms = ShortOfTimeFromMs(world_, run, spec.stop_at_ms);
+      if (short_from_ms < spec.start_by_ms) earliest_.Consider(short_from_ms);
+      return earliest_.Consider(spec.start_by_ms);
+    }
     earliest_.Consider(spec.stop_at_ms);
     earliest_.Consider(spec.kill_at_ms);
   }

@@ -95,6 +95,7 @@ struct OperationTruth {
   int64_t dispatch_not_after_ms = 0;
   int64_t execution_not_after_ms = 0;
   int64_t grace_ms = 0;
+  int64_t sql_share_ms = 0;  // Mutating only: half of the window that the spec asked for.
 
   Count created = Count::kNone;            // Jobs created. Per attempt if read-only.
   Count creates_in_flight = Count::kNone;  // Job creates that may still be stored.
@@ -116,6 +117,7 @@ struct OperationTruth {
   std::vector<FileEffect> effect;   // Mutating only: one entry per file to apply.
   bool finished_ok = false;         // Mutating only: the executor completed all its work.
   bool sent_sql_elsewhere = false;  // To another database than `planned_database`.
+  bool was_cut_short = false;       // A deadline stopped SQL that had not had `sql_share_ms`.
   // A fault affected its Job, Pod or log, or a schema's executor failed for a cause that no manager
   // can foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;

@@ -50,7 +50,8 @@ class TestOtherDesigns:
             "missing-job-is-unknown", "unclear-create-is-unknown",
             "uncertain-release-is-unrecorded", "unresolved-run-does-not-hold-deletion",
             "foreground-deletion-stops-the-executor", "lost-status-does-not-hold-deletion",
-            "lease-is-taken-for-a-retired-claim", "statement-outlives-its-pod"]
+            "lease-is-taken-for-a-retired-claim", "statement-outlives-its-pod",
+            "waiting-uses-up-the-window"]
         assert re.search(
             "^Harm: Running SQL is killed", cell(rows["unresolved-run-does-not-hold-deletion"]))
         assert re.search(

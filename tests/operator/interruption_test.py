@@ -7,12 +7,13 @@ import os
 import select
 import socket
 import subprocess
+import time
 
 import pytest
 
 from support import TREE
 from support.programs import running, wait_until
-from support.runner import DATABASE, sleepers, sql
+from support.runner import DATABASE, FIRST, after, sleepers, sql, tables
 
 pytestmark = [pytest.mark.installs("ptah"), pytest.mark.xdist_group("interruption")]
 
@@ -117,6 +118,21 @@ def test_sql_that_commits_after_a_kill_is_not_repeated(runner, text, mode, timin
             ask(record_file(version, text))
     runner.assert_run(runner.perform("migration-apply"), "up-to-date", [])
     assert orders() == 1
+
+
+def test_an_apply_that_gets_the_lock_after_its_deadline_starts_nothing(runner):
+    runner.approve(FIRST)
+    with psql_session() as ask:
+        assert ask(TAKE_LOCK) == "t"
+        deadline = time.monotonic() + 5
+        process = runner.start("migration-apply", dispatch_not_after=after(5),
+                               lock_timeout_seconds=60)
+        wait_until(lambda: ask("SELECT count(*) FROM pg_stat_activity WHERE pid <> "
+                               "pg_backend_pid() AND query LIKE '%pg_try_advisory_lock%';") == "1")
+        time.sleep(max(0, deadline + 1 - time.monotonic()))
+    frame = runner.finish(process, "DispatchDeadlineExceeded")
+    assert "lock" in frame["error"]["message"]
+    assert (frame["childExitCode"], "mutationStarted" in frame, tables()) == (-1, False, [])
 
 
 def test_a_file_runs_again_after_its_session_is_ended(runner):

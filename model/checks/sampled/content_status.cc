@@ -49,7 +49,8 @@ void CheckNewClaim(const CheckContext& context, Fields& fields) {
   fields.Expect("leaseDurationSeconds", claim.lease_duration_seconds() == lease);
   fields.Expect("leaseEpoch", claim.lease_epoch().empty() != holds_realm);
   const int64_t deadline_ms = IsApply(claim) ? context.WallMs() + window_ms : 0;
-  fields.Expect("dispatchNotAfter", claim.dispatch_not_after_ms() == deadline_ms);
+  const int64_t start_by_ms = IsApply(claim) ? context.WallMs() + window_ms / 2000 * 1000 : 0;
+  fields.Expect("dispatchNotAfter", claim.dispatch_not_after_ms() == start_by_ms);
   fields.Expect("executionNotAfter", claim.execution_not_after_ms() == deadline_ms);
   fields.Expect("terminationGracePeriodSeconds",
                 claim.termination_grace_period_seconds() ==
@@ -116,9 +117,8 @@ bool WaitsForARetry(const ResourceView& view) {
 // retire-a-late-apply.
 bool DropsALateApply(const CheckContext& context) {
   const api::ActiveOperation* claim = context.before.claim;
-  return context.write.writes.Has(Write::kClaimDiscarded) && IsApply(*claim) &&
-         context.WallMs() >= claim->dispatch_not_after_ms() &&
-         *context.after.phase != api::phase::kBlocked;
+  return context.write.writes.Has(Write::kClaimDiscarded) &&
+         IsLateApply(*claim, context.WallMs()) && *context.after.phase != api::phase::kBlocked;
 }
 
 // Returns the value for a nextReconciliationTime that this write sets.

@@ -64,8 +64,10 @@ void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& s
   }
   setbacks.Expect("returns an error", pass.result.status.ok());
   // A slow Job can miss its deadline without a fault.
-  if (pass.start.claim != nullptr &&
-      pass.WallMs() >= pass.start.claim->started_at_ms() + WindowMs(pass.start, pass.timing()))
+  const api::ActiveOperation* claim = pass.start.claim;
+  if (claim != nullptr &&
+      (IsLateApply(*claim, pass.WallMs()) ||
+       pass.WallMs() >= claim->started_at_ms() + WindowMs(pass.start, pass.timing())))
     return;
   for (const std::string& warning : pass.trace.warnings)
     setbacks.Pin("the Warnings of a run without faults", warning, "");
