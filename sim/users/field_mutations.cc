@@ -17,6 +17,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/schema.pb.h"
+#include "sim/apiserver/message_walk.h"
 #include "sim/apiserver/object_rules.h"
 #include "sim/users/act_handler.h"
 #include "sim/users/edits.h"
@@ -261,7 +262,39 @@ bool EntersAnotherRealm(const StoredObject& before, const Message& after) {
   return !api::DialectOfEngine(is.engine()).empty() && RealmOf(space, is) != RealmOf(space, was);
 }
 
+// A mutation that changes an object.
+struct Alteration {
+  int32_t mutation = 0;  // Its index.
+  bool enters_another_realm = false;
+  std::string label;
+};
+
+std::shared_ptr<const std::vector<Alteration>> AlterationsOf(
+    Handle object, const std::vector<FieldMutation>& mutations) {
+  auto found = std::make_shared<std::vector<Alteration>>();
+  for (size_t at = 0; at < mutations.size(); ++at) {
+    if (mutations[at].kind != object->key.kind) continue;
+    const std::shared_ptr<Message> altered = Altered(*object->message, mutations[at]);
+    if (altered == nullptr) continue;
+    found->push_back(
+        {static_cast<int32_t>(at), EntersAnotherRealm(*object, *altered),
+         absl::StrCat("alter ", api::ShortName(object->key), " ", Describe(mutations[at]))});
+  }
+  return found;
+}
+
 }  // namespace
+
+void AddToKey(const FieldMutation& mutation, base::Hasher& key) {
+  const auto& [kind, path, to, before] = mutation;
+  AddToKey(kind, key);
+  AddToKey(to, key);
+  key.Int(path.fields.size());
+  for (const FieldDescriptor* field : path.fields) AddToKey(field->number(), key);
+  key.Bool(path.map_key.has_value());
+  if (path.map_key) key.Text(*path.map_key);
+  if (to == To::kEarlier) AbsorbPatch({path}, *before, key);
+}
 
 std::vector<FieldMutation> FieldMutationsOf(const api::Key& key, const Message& object) {
   Lister lister(key.kind);
@@ -331,17 +364,14 @@ void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const Worl
     const api::Key& key = entry.object->key;
     OfferPutBack(world, entry, mutations, steps);
     if (world.person.Left(Act::kAlter, key) == 0) continue;
-    for (size_t at = 0; at < mutations.size(); ++at) {
-      if (mutations[at].kind != key.kind) continue;
-      const std::shared_ptr<Message> altered = Altered(*entry.object->message, mutations[at]);
-      if (altered == nullptr) continue;
-      if (EntersAnotherRealm(*entry.object, *altered) && !MayLeaveTheRealm(world, key)) continue;
+    const auto offers = entry.object->memo->Call<AlterationsOf>(entry.object, mutations);
+    for (const Alteration& offer : *offers) {
+      if (offer.enters_another_realm && !MayLeaveTheRealm(world, key)) continue;
       OfferStep(steps,
-                {.action = UserStep{.act = Act::kAlter, .mutation = static_cast<int32_t>(at)},
+                {.action = UserStep{.act = Act::kAlter, .mutation = offer.mutation},
                  .target = key,
-
                  .cost = 1},
-                absl::StrCat("alter ", api::ShortName(key), " ", Describe(mutations[at])));
+                offer.label);
     }
   }
 }

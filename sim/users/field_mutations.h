@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "base/hash.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/patch.h"
@@ -36,6 +37,9 @@ struct FieldMutation {
   // otherwise.
   lifecycle::api::MessagePtr before = nullptr;
 };
+
+// For sim/apiserver/memo.h. Covers what Altered() and Describe() read.
+void AddToKey(const FieldMutation& mutation, base::Hasher& key);
 
 // Returns all mutations of `object` except kEarlier, in field order. Skips server-owned metadata
 // and the status subresource.
