@@ -1,6 +1,6 @@
 // `replay --debug`: runs one pass of a schedule where the script debug.gdb stops it.
 //
-// See: docs/gate/reports.md#stopping-in-a-debugger.
+// See: docs/gate/reference.md#stopping-in-a-debugger.
 
 #ifndef GATE_DEBUG_H_
 #define GATE_DEBUG_H_

@@ -107,7 +107,7 @@ absl::StatusOr<std::string> Explanation(const std::string& name) {
   for (reports::DefinedName& one : defined) {
     if (one.name != name) continue;
     one.details.push_back({"scenarios", ScenariosWithGoal(name, directory, known)});
-    one.details.push_back({"docs", "docs/" + one.page});
+    if (!reports::IsCatalogue(one.page)) one.details.push_back({"docs", "docs/" + one.page});
     meanings.push_back(Formatted(one));
   }
   if (!meanings.empty()) return absl::StrJoin(meanings, "\n");

@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "gate/documents.h"
 #include "model/catalog/assumptions.h"
 #include "model/catalog/concessions.h"
 #include "model/catalog/rules.h"
@@ -14,6 +16,7 @@
 #include "model/judge/properties.h"
 #include "reports/render/terms.h"
 #include "reports/result.h"
+#include "reports/tables/definitions.h"
 
 namespace gate {
 namespace {
@@ -56,8 +59,17 @@ TEST(ExplainTest, PrintsKindDefinitionAndDetails) {
             "  Copies a migration's unresolved run into an annotation, before the record is stored "
             "in status.\n\n"
             "may change  `metadata.annotations[operator.ptah.run/unresolved-run]`\n"
-            "family      migration\n"
-            "docs        docs/lifecycle/writes.md\n");
+            "family      migration\n");
+}
+
+TEST(ExplainTest, NamesOnlyPagesThatACloneHas) {
+  std::set<std::string> pages;
+  for (const reports::DefinedName& one : reports::DefinedNames()) {
+    if (!pages.insert(one.page).second) continue;
+    const std::string path = "docs/" + one.page;
+    EXPECT_EQ(absl::StrContains(ExplanationOrError(one.name), path), !SourceOf(path).empty())
+        << path;
+  }
 }
 
 TEST(ExplainTest, SuggestsSimilarNames) {

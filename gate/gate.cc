@@ -36,10 +36,11 @@ constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
-// States per scenario. See docs/gate/guide.md#the-quick-gate for the bugs that this budget finds.
+// States per scenario. See docs/gate/reference.md#the-quick-gate for the bugs that this budget
+// finds.
 constexpr uint64_t kQuickStates = 280;
 
-// See docs/gate/exhaustive.md for why some scenarios exceed it.
+// See docs/gate/reference.md#searching-without-a-fault-bound for why some scenarios exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
 
 // The number of merged states to verify (engine/merge_check.h).

@@ -2,7 +2,7 @@
 //
 // The check reads the steps of the replay, and none of the graphs from which the row was derived.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef GATE_TABLE_EXAMPLES_H_
 #define GATE_TABLE_EXAMPLES_H_

@@ -20,18 +20,18 @@ Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
 }
 
 void AddGate(const Parser& parser, Invocation& parsed) {
-  const Command command =
-      AddCommand(parser, "gate",
-                 {"The gate runs each scenario in a deterministic simulator, crashes the operator "
-                  "before and after every durable write, and checks the properties in "
-                  "docs/gate/properties.md. A crash window is the gap between two durable writes. "
-                  "It is readable if an operator that restarts there draws only true conclusions "
-                  "from the stored objects.",
-                  "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
-                  "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
-                  "convention or the result of a what-if script has changed, or a checked-in "
-                  "document or regression schedule is out of date. With --exhaustive or "
-                  "--swarm, a limit that ends a started search is not an error."});
+  const Command command = AddCommand(
+      parser, "gate",
+      {"The gate runs each scenario in a deterministic simulator, crashes the operator "
+       "before and after every durable write, and checks the guarantees in "
+       "docs/lifecycle/overview.md. A crash window is the gap between two durable writes. "
+       "It is readable if an operator that restarts there draws only true conclusions "
+       "from the stored objects.",
+       "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
+       "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
+       "convention or the result of a what-if script has changed, or a checked-in "
+       "document or regression schedule is out of date. With --exhaustive or "
+       "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
                                "Names or globs of scenarios in scenarios/ (default: all)");

@@ -3,7 +3,8 @@
 // The operator's webhook (lifecycle/admission/) implements it and the simulated API server calls
 // it, so neither depends on the other.
 //
-// See: docs/lifecycle/objects.md#controller-write-webhook, docs/internals/api-server.md#admission.
+// See: docs/lifecycle/objects.md#controller-write-webhook,
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef LIFECYCLE_API_ADMISSION_H_
 #define LIFECYCLE_API_ADMISSION_H_

@@ -4,7 +4,7 @@
 // the absl code, because similar errors give different guarantees: a 500 that names a webhook was
 // rejected before storage, while after any other 500 the write may have been stored.
 //
-// See: lifecycle/rules/create_class.h, docs/internals/api-server.md#errors-by-reason.
+// See: lifecycle/rules/create_class.h, docs/internals/design.md#the-simulated-api-server.
 
 #ifndef LIFECYCLE_API_ERRORS_H_
 #define LIFECYCLE_API_ERRORS_H_

@@ -3,7 +3,8 @@
 // A patch is a list of changed field paths. In this form it can be applied without JSON, printed,
 // and matched against the registry of durable writes, which identifies writes by their fields.
 //
-// See: docs/lifecycle/objects.md#reading-and-writing, docs/internals/api-server.md#patches.
+// See: docs/lifecycle/objects.md#reading-and-writing,
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef LIFECYCLE_API_PATCH_H_
 #define LIFECYCLE_API_PATCH_H_

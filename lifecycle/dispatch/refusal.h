@@ -4,7 +4,7 @@
 // write until an administrator intervenes. The Event shows users the server's message, which would
 // otherwise appear only in the manager's log.
 //
-// See: report-a-refusal, docs/lifecycle/writes.md#job-cleanup-set.
+// See: report-a-refusal, job-cleanup-set.
 
 #ifndef LIFECYCLE_DISPATCH_REFUSAL_H_
 #define LIFECYCLE_DISPATCH_REFUSAL_H_

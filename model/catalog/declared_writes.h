@@ -1,6 +1,6 @@
 // Declares durable writes by the kind of their object and their fields.
 //
-// See: docs/gate/add-a-write.md.
+// See: docs/gate/extending.md#add-a-durable-write.
 
 #ifndef MODEL_CATALOG_DECLARED_WRITES_H_
 #define MODEL_CATALOG_DECLARED_WRITES_H_

@@ -3,7 +3,7 @@
 // The gate must cover every entry for each of its families, and each scenario names the entries
 // that it targets. A sub-rule is listed if passes log it separately.
 //
-// docs/lifecycle/rules.md is generated from rules.cc.
+// The site's catalogue of rules is generated from rules.cc.
 
 #ifndef MODEL_CATALOG_RULES_H_
 #define MODEL_CATALOG_RULES_H_

@@ -9,7 +9,7 @@
 // so that its result does not depend on the sample.
 //
 // See: takeover-waits-for-expiry, summary-never-overstates, controller-and-webhook-agree,
-// phases-decide-nothing, docs/gate/properties.md.
+// phases-decide-nothing.
 
 #ifndef MODEL_CHECKS_COMPARE_H_
 #define MODEL_CHECKS_COMPARE_H_

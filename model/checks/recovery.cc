@@ -1,7 +1,7 @@
 // Liveness: checks that passes make progress, and determines where a scenario ends. end_state.h
 // defines the state that recovery must reach.
 //
-// See: docs/gate/properties.md.
+// See: model/judge/properties.h.
 
 #include <algorithm>
 #include <string>

@@ -2,8 +2,6 @@
 //
 // A verdict is the conclusion that a write implies. For example, creating a Job implies that it is
 // safe to dispatch. The verdict is sound if that conclusion is true at the time of the write.
-//
-// See: docs/gate/properties.md#conclusions.
 
 #ifndef MODEL_CHECKS_VERDICT_H_
 #define MODEL_CHECKS_VERDICT_H_

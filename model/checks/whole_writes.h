@@ -5,7 +5,7 @@
 // distinguishing field; this file requires the other fields, except those that have a property of
 // their own.
 //
-// See: docs/lifecycle/writes.md.
+// See: model/catalog/writes.cc.
 
 #ifndef MODEL_CHECKS_WHOLE_WRITES_H_
 #define MODEL_CHECKS_WHOLE_WRITES_H_

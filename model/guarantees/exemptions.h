@@ -5,7 +5,7 @@
 // operator can prevent then needs a row here. So does a known window of a design. A row
 // covers one clause, and only for the operation that its cause has affected.
 //
-// See: docs/gate/exemptions.md, which is generated from the table.
+// The site's catalogue of exemptions is generated from the table.
 
 #ifndef MODEL_GUARANTEES_EXEMPTIONS_H_
 #define MODEL_GUARANTEES_EXEMPTIONS_H_

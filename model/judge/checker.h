@@ -3,7 +3,7 @@
 // Checks use requests, stored objects and the simulator's ground truth. They never rely on the
 // controller's logs. Results are reported to a Findings object.
 //
-// See: docs/gate/properties.md, docs/gate/properties.md#conclusions.
+// See: model/judge/properties.h, model/checks/verdict.h.
 
 #ifndef MODEL_JUDGE_CHECKER_H_
 #define MODEL_JUDGE_CHECKER_H_

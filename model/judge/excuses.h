@@ -1,7 +1,7 @@
 // Counts the uses of model/guarantees/exemptions.h as goals of the search, so that reports can sum
 // them and `stopgap witness` can find one.
 //
-// See: docs/gate/guide.md#reading-the-verdict.
+// See: docs/gate/reference.md#reading-the-verdict.
 
 #ifndef MODEL_JUDGE_EXCUSES_H_
 #define MODEL_JUDGE_EXCUSES_H_

@@ -1,10 +1,10 @@
 // The declaration of a property, and the list of all. Each property is declared in the file that
-// checks it, and docs/gate/properties.md is generated from the declarations.
+// checks it, and the site's catalogue is generated from the declarations.
 //
 // A property's premise is the condition under which it applies. Premises are counted, and a full
 // gate fails if one never held, since that property was only vacuously true.
 //
-// See: docs/internals/judging.md.
+// See: docs/internals/design.md#judging-a-run.
 
 #ifndef MODEL_JUDGE_PROPERTIES_H_
 #define MODEL_JUDGE_PROPERTIES_H_

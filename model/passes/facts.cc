@@ -112,8 +112,10 @@ std::string DecisionText(const Approval& approval) {
 }
 
 std::string DatabaseText(const sim::Database& database) {
+  const std::string repeats = database.repeats == 0 ? "" : "; SQL was repeated";
   if (database.files.empty()) {
-    return absl::StrCat(database.in_force, " of ", database.statements, " statements applied");
+    return absl::StrCat(database.in_force, " of ", database.statements, " statements applied",
+                        repeats);
   }
   std::vector<std::string> files;
   for (const sim::Database::File& file : database.files) {
@@ -121,7 +123,7 @@ std::string DatabaseText(const sim::Database& database) {
                                  file.statements, " statements", file.recorded ? ", recorded" : "",
                                  file.dirty ? ", half done" : ""));
   }
-  return absl::StrJoin(files, "; ");
+  return absl::StrJoin(files, "; ") + repeats;
 }
 
 void AddDatabases(const sim::World& world, Facts& facts) {

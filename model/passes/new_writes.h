@@ -1,6 +1,6 @@
 // Describes the writes that are neither recognized nor declared, and proposes their declarations.
 //
-// See: docs/gate/add-a-write.md.
+// See: docs/gate/extending.md#add-a-durable-write.
 
 #ifndef MODEL_PASSES_NEW_WRITES_H_
 #define MODEL_PASSES_NEW_WRITES_H_

@@ -3,7 +3,7 @@
 // A pass cannot know what changed after it read an object. A rule such as "record the outcome that
 // the log shows" therefore holds if it holds at the write, or at the time of the read.
 //
-// See: docs/internals/judging.md#paused-passes.
+// See: docs/internals/design.md#paused-passes.
 #ifndef MODEL_PASSES_PAUSED_H_
 #define MODEL_PASSES_PAUSED_H_
 

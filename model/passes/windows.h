@@ -4,7 +4,7 @@
 // are grouped by the kind of claim, because a read-only operation is safe to repeat and an Apply is
 // not.
 //
-// See: docs/lifecycle/concepts.md, docs/gate/durable-writes.md.
+// See: docs/lifecycle/overview.md, docs/gate/durable-writes.md.
 
 #ifndef MODEL_PASSES_WINDOWS_H_
 #define MODEL_PASSES_WINDOWS_H_

@@ -11,9 +11,12 @@
 
 namespace model {
 
-// Returns the text of each file by its path in the repository, such as
+// Returns the text of each scenario by its path in the repository, such as
 // "scenarios/failures/schema-plan-no-result.textproto".
 std::map<std::string, std::string> FilesOfFailureTable();
+
+// Returns the Markdown of the page, for the documentation's site.
+std::string PageOfFailureTable();
 
 }  // namespace model
 

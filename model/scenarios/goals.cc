@@ -145,8 +145,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   if (absl::ConsumePrefix(&name, "write ")) {
     return WriteByName(name)
                ? ""
-               : absl::StrCat("a durable write of docs/lifecycle/writes.md to reach, got \"", name,
-                              "\"");
+               : absl::StrCat("a durable write to reach, such as job-created, got \"", name, "\"");
   }
   if (absl::ConsumePrefix(&name, "conclusion ")) return OneOf("a conclusion", VerdictNames(), name);
   if (absl::ConsumePrefix(&name, "window ")) return OneOf("a window", WindowNames(), name);

@@ -171,8 +171,9 @@ class Validator {
     const sim::Family family =
         scenario_.family() == Scenario::SCHEMA ? sim::Family::kSchema : sim::Family::kMigration;
     if (cell && sim::FailureCells()[*cell].operation->family == family) return absl::OkStatus();
-    return Expected(whole_.LineOf("lasting_failure"),
-                    absl::StrCat("a cell of docs/gate/failures.md for this family, got ", name));
+    return Expected(
+        whole_.LineOf("lasting_failure"),
+        absl::StrCat("the name of a scenario of this family in scenarios/failures/, got ", name));
   }
 
   absl::Status CheckEngine(const Part& part, const std::string& engine) const {

@@ -32,7 +32,7 @@ absl::string_view FamilyName(sim::Family family);
 // Returns the family that a pass over this resource belongs to.
 sim::Family FamilyOf(const lifecycle::api::Key& resource);
 
-// A durable write of one family: an entry of docs/lifecycle/writes.md.
+// A durable write of one family: an entry of model/catalog/writes.cc.
 struct WriteOfFamily {
   sim::Family family = sim::Family::kSchema;
   Write write = Write::kFinalizerAdded;

@@ -1,6 +1,6 @@
 // Records a path of the search as a schedule, and replays a schedule on the current code.
 //
-// See: docs/gate/reports.md#replay.
+// See: docs/gate/reference.md#replay.
 
 #ifndef MODEL_SEARCH_REPLAY_H_
 #define MODEL_SEARCH_REPLAY_H_

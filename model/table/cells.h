@@ -1,6 +1,6 @@
 // Writes the text of one row of the durable-write table.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef MODEL_TABLE_CELLS_H_
 #define MODEL_TABLE_CELLS_H_

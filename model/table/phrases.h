@@ -3,7 +3,7 @@
 // Each phrase is written once, next to the code that recognizes it. None says how the lifecycle
 // behaves: the exploration decides where a phrase appears.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef MODEL_TABLE_PHRASES_H_
 #define MODEL_TABLE_PHRASES_H_

@@ -1,7 +1,7 @@
 // Follows a graph from a stop: through the time in which the process is down, and then through
 // every fault-free recovery to its first decisive action.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef MODEL_TABLE_RECOVERY_H_
 #define MODEL_TABLE_RECOVERY_H_

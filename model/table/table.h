@@ -1,7 +1,7 @@
 // Derives the durable-write table from an exploration: for each write, the next action and the
 // recovery from a stop there.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef MODEL_TABLE_TABLE_H_
 #define MODEL_TABLE_TABLE_H_

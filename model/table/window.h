@@ -1,7 +1,7 @@
 // Finds the window of a row in a graph: the stops after the write in its first column, and before
 // the write in its second.
 //
-// See: docs/internals/table.md.
+// See: docs/internals/design.md#deriving-the-table.
 
 #ifndef MODEL_TABLE_WINDOW_H_
 #define MODEL_TABLE_WINDOW_H_

@@ -1,2 +1,2 @@
-# The base for deploying the manager. See docs/operator/manager.md#deploying for the overlay.
+# The base for deploying the manager. See docs/operator.md#deploying for the overlay.
 resources: [crd, rbac, webhook, manager]

@@ -2,7 +2,7 @@
 //
 // Every field of either side is compared, apart from the two lists in compare.cc.
 //
-// See: docs/operator/conformance.md#what-is-compared.
+// See: docs/operator.md#what-is-compared.
 
 #ifndef OPERATOR_CONFORMANCE_COMPARE_H_
 #define OPERATOR_CONFORMANCE_COMPARE_H_

@@ -3,7 +3,7 @@
 // A schema's statement N adds the column cN to the table `declared`. Statement N of a migration's
 // file inserts a row into `replay.executed`, so that a second execution is visible.
 //
-// See: docs/operator/runner.md, operator/example/ledger.sql.
+// See: docs/operator.md#the-reference-runner, operator/example/ledger.sql.
 
 #ifndef OPERATOR_CONFORMANCE_DATABASE_H_
 #define OPERATOR_CONFORMANCE_DATABASE_H_

@@ -1,7 +1,7 @@
 // Decides what a live replay can do. Each function returns the reason why it cannot, as a clause
 // such as "no node can be lost", or an empty string.
 //
-// See: docs/operator/conformance.md#limits.
+// See: docs/operator.md#limits-of-a-live-replay.
 
 #ifndef OPERATOR_CONFORMANCE_LIMITS_H_
 #define OPERATOR_CONFORMANCE_LIMITS_H_

@@ -1,7 +1,7 @@
 // Repeats a simulator trace with the real manager, kube-apiserver, the reference runner and
 // PostgreSQL, and finds the first point at which the two systems differ.
 //
-// See: docs/operator/conformance.md.
+// See: docs/operator.md#conformance.
 
 #ifndef OPERATOR_CONFORMANCE_LIVE_REPLAY_H_
 #define OPERATOR_CONFORMANCE_LIVE_REPLAY_H_

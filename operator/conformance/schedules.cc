@@ -44,7 +44,7 @@ struct Walk {
     bench->system().Steps(state, steps);
     std::erase_if(steps, [&](const SystemStep& step) {
       if (step.pass) return false;
-      // See docs/operator/conformance.md#known-divergences.
+      // See docs/operator.md#known-divergences.
       if (step.world->Is(sim::Act::kAlter) || step.world->Is(sim::KillPodStep::kEvict)) return true;
       sim::World end = state;
       bench->actors().Take(end, *step.world);

@@ -1,7 +1,7 @@
 // Expands a schedule into everything that the simulator does for it, including the scenario's
 // setup, with the simulated world before and after each step and write.
 //
-// See: docs/operator/conformance.md.
+// See: docs/operator.md#conformance.
 
 #ifndef OPERATOR_CONFORMANCE_TRACE_H_
 #define OPERATOR_CONFORMANCE_TRACE_H_

@@ -1,6 +1,6 @@
 // The manager process: start-up checks, servers, leader election and shutdown.
 //
-// See: docs/operator/manager.md.
+// See: docs/operator.md#the-manager.
 
 #ifndef OPERATOR_MANAGER_MANAGER_H_
 #define OPERATOR_MANAGER_MANAGER_H_

@@ -1,6 +1,6 @@
 // The manager's Prometheus metrics.
 //
-// See: docs/operator/manager.md#monitoring.
+// See: docs/operator.md#monitoring.
 
 #ifndef OPERATOR_MANAGER_METRICS_H_
 #define OPERATOR_MANAGER_METRICS_H_

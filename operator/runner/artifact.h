@@ -1,6 +1,6 @@
 // Reads artifacts from a local directory, in place of an OCI registry.
 //
-// See: docs/operator/runner.md#artifacts.
+// See: docs/operator.md#artifacts.
 
 #ifndef OPERATOR_RUNNER_ARTIFACT_H_
 #define OPERATOR_RUNNER_ARTIFACT_H_

@@ -1,4 +1,4 @@
-// The reference runner. See docs/operator/runner.md.
+// The reference runner. See docs/operator.md#the-reference-runner.
 
 #include <cstdio>
 #include <string>

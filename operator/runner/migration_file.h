@@ -2,7 +2,7 @@
 //
 // The runner parses no SQL. It learns what a file has done from the server's answers.
 //
-// See: docs/operator/runner.md#migrations.
+// See: docs/operator.md#migrations.
 
 #ifndef OPERATOR_RUNNER_MIGRATION_FILE_H_
 #define OPERATOR_RUNNER_MIGRATION_FILE_H_

@@ -1,6 +1,6 @@
 // The operations of a PtahMigration: numbered SQL files, recorded in a history table.
 //
-// See: expect-the-approved-sequence, docs/operator/runner.md#migrations.
+// See: expect-the-approved-sequence, docs/operator.md#migrations.
 
 #ifndef OPERATOR_RUNNER_MIGRATIONS_H_
 #define OPERATOR_RUNNER_MIGRATIONS_H_

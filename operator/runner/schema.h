@@ -1,6 +1,6 @@
 // The operations of a PtahSchema: a declared set of tables and columns.
 //
-// See: docs/operator/runner.md#schemas.
+// See: docs/operator.md#schemas.
 
 #ifndef OPERATOR_RUNNER_SCHEMA_H_
 #define OPERATOR_RUNNER_SCHEMA_H_

@@ -1,6 +1,6 @@
 // Opens the runner's PostgreSQL session, and keeps its settings and its lock.
 //
-// See: hold-the-database-lock, docs/operator/runner.md#the-session.
+// See: hold-the-database-lock, docs/operator.md#the-session.
 
 #ifndef OPERATOR_RUNNER_SESSION_H_
 #define OPERATOR_RUNNER_SESSION_H_

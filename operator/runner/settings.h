@@ -1,6 +1,6 @@
 // The inputs of the reference runner.
 //
-// See: lifecycle/api/runner_contract.h, docs/operator/runner.md.
+// See: lifecycle/api/runner_contract.h, docs/operator.md#the-reference-runner.
 
 #ifndef OPERATOR_RUNNER_SETTINGS_H_
 #define OPERATOR_RUNNER_SETTINGS_H_

@@ -1,7 +1,7 @@
 // Renders the result of `gate` as plain text. The text contains no wall-clock measurements, so
 // equal results produce identical bytes. The formats of ci.h show the same text.
 //
-// See: docs/gate/guide.md#reading-the-verdict.
+// See: docs/gate/reference.md#reading-the-verdict.
 
 #ifndef REPORTS_RENDER_GATE_TEXT_H_
 #define REPORTS_RENDER_GATE_TEXT_H_

@@ -2,6 +2,8 @@
 
 #include <google/protobuf/util/json_util.h>
 
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
@@ -36,6 +38,11 @@ Result Slim(const Result& result) {
     *slim.mutable_gate()->mutable_guarantees() = result.gate().guarantees();
     *slim.mutable_gate()->mutable_excused() = result.gate().excused();
     *slim.mutable_gate()->mutable_changes() = result.gate().changes();
+    std::set<std::string> designs;
+    for (const ScenarioReport& scenario : result.gate().scenarios()) {
+      if (designs.insert(scenario.design()).second)
+        slim.mutable_gate()->add_scenarios()->set_design(scenario.design());
+    }
   }
   for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings()}) {
     for (CauseReport& finding : *findings) {

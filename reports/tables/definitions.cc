@@ -17,6 +17,7 @@
 #include "model/checks/verdict.h"
 #include "model/judge/excuses.h"
 #include "model/judge/properties.h"
+#include "model/scenarios/failure_table.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
 #include "reports/tables/promises.h"
@@ -36,13 +37,15 @@ constexpr ReferencePage kPropertiesPage = {
     "gate/properties.md", "Properties", "the declarations in `model/`",
     "A *guarantee* says what users rely on, under the [assumptions](assumptions.md). An "
     "*invariant* says how this design achieves it. A *convention* pins a detail, and a change of "
-    "it is no violation. See [how a run is judged](../internals/judging.md). The [last "
+    "it is no violation. See [how a run is judged](../internals/design.md#judging-a-run). The "
+    "[last "
     "section](#conclusions) lists the conclusions that a pass, which is one `Reconcile` call, can "
     "draw. A scenario names one as a goal with `conclusion NAME`."};
 constexpr ReferencePage kAssumptionsPage = {
     "gate/assumptions.md", "Assumptions", "`model/catalog/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
-    "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
+    "[reference](reference.md#dropping-an-assumption) shows how to get a counterexample without "
+    "one. "
     "Further conditions are [outside the model](limits.md#outside-the-model)."};
 constexpr ReferencePage kExemptionsPage = {
     "gate/exemptions.md", "Exemptions", "`model/guarantees/exemptions.cc`",
@@ -70,9 +73,12 @@ constexpr ReferencePage kSafetyStatePage = {
 constexpr ReferencePage kPromisesPage = {
     "gate/promises.md", "Promises", "`reports/tables/promises.cc`",
     "These are the promises of Ptah's page \"Execution guarantees\". A full gate fails unless each "
-    "[property](properties.md) of a row is exercised in that family and holds, and each test "
-    "exists. "
+    "property of a row is exercised in that family and holds, and each test exists. "
     "`./tools/test --full` runs the tests."};
+
+constexpr ReferencePage kCataloguePages[] = {kPropertiesPage, kExemptionsPage, kRulesPage,
+                                             kWritesReferencePage};
+constexpr char kFailuresPath[] = "gate/failures.md";
 
 // Returns the details that have a text.
 std::vector<DefinedName::Detail> DetailsOf(
@@ -136,7 +142,7 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
     names.push_back({.name = name,
                      .kind = "a verdict of the gate",
                      .definition = definition,
-                     .page = "gate/guide.md"});
+                     .page = "gate/reference.md"});
   }
 }
 
@@ -263,7 +269,7 @@ void DefineWindows(std::vector<DefinedName>& names) {
 std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedName>& names) {
   std::string text =
       absl::StrCat("# ", page.title, "\n\n", page.introduction, "\n\nGenerated from ", page.sources,
-                   " by `./stopgap table --write`.\n");
+                   IsCatalogue(page.path) ? ".\n" : " by `./stopgap table --write`.\n");
   std::string topic;
   for (const DefinedName& one : names) {
     if (one.page != page.path) continue;
@@ -312,14 +318,24 @@ std::vector<DefinedName> DefinedNames() {
 std::map<std::string, std::string> ReferencePages() {
   const std::vector<DefinedName> names = DefinedNames();
   std::map<std::string, std::string> pages;
-  for (const ReferencePage& page :
-       {kPropertiesPage, kAssumptionsPage, kRulesPage, kWritesReferencePage}) {
-    pages[page.path] = ReferenceText(page, names);
-  }
-  pages[kExemptionsPage.path] = ReferenceText(kExemptionsPage, {}) + ExemptionsTable();
+  pages[kAssumptionsPage.path] = ReferenceText(kAssumptionsPage, names);
   pages[kSafetyStatePage.path] = ReferenceText(kSafetyStatePage, {}) + "\n" + SafetyStateTable();
   pages[kPromisesPage.path] = ReferenceText(kPromisesPage, {}) + "\n" + PromisesTable();
   return pages;
+}
+
+std::map<std::string, std::string> Catalogues() {
+  const std::vector<DefinedName> names = DefinedNames();
+  std::map<std::string, std::string> pages = {{kFailuresPath, model::PageOfFailureTable()}};
+  for (const ReferencePage& page : kCataloguePages) pages[page.path] = ReferenceText(page, names);
+  pages[kExemptionsPage.path] += ExemptionsTable();
+  return pages;
+}
+
+bool IsCatalogue(const std::string& page) {
+  return page == kFailuresPath ||
+         std::ranges::any_of(kCataloguePages,
+                             [&](const ReferencePage& one) { return page == one.path; });
 }
 
 }  // namespace reports

@@ -20,7 +20,7 @@ struct DefinedName {
   std::string kind;  // "a property".
   std::string definition;
   std::vector<Detail> details = {};
-  std::string page = {};   // Relative to docs/.
+  std::string page = {};   // Relative to docs/. It may be one of the Catalogues().
   std::string topic = {};  // Its section of a generated page.
 };
 
@@ -28,8 +28,14 @@ struct DefinedName {
 // fields, in the order of their pages.
 std::vector<DefinedName> DefinedNames();
 
-// Returns the Markdown of each generated page that needs no search, by its path relative to docs/.
+// Returns the Markdown of each checked-in page that needs no search, by its path relative to docs/.
 std::map<std::string, std::string> ReferencePages();
+
+// Returns the same for the pages that only the documentation's site has.
+std::map<std::string, std::string> Catalogues();
+
+// Returns whether `page` is one of the Catalogues(), which a clone lacks.
+bool IsCatalogue(const std::string& page);
 
 }  // namespace reports
 

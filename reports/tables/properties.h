@@ -2,7 +2,7 @@
 //
 // Properties of kind "test" are checked by unit tests instead of by exploration.
 //
-// See: docs/gate/properties.md.
+// See: model/judge/properties.h.
 
 #ifndef REPORTS_TABLES_PROPERTIES_H_
 #define REPORTS_TABLES_PROPERTIES_H_

@@ -4,7 +4,7 @@
 // A write has two phases, Admit and Store, so that a simulation can interleave other writes between
 // them. API errors are returned in Response::status (sim/apiserver/api_errors.h).
 //
-// See: docs/internals/api-server.md.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_API_SERVER_H_
 #define SIM_APISERVER_API_SERVER_H_

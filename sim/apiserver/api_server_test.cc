@@ -1,4 +1,5 @@
-// Tests the behaviour of the simulated API server. See: docs/internals/api-server.md.
+// Tests the behaviour of the simulated API server. See:
+// docs/internals/design.md#the-simulated-api-server.
 
 #include "sim/apiserver/api_server.h"
 

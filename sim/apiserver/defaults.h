@@ -2,7 +2,7 @@
 //
 // tests/gate/objects_test.py compares them with a real server's.
 //
-// See: docs/internals/api-server.md#defaults.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_DEFAULTS_H_
 #define SIM_APISERVER_DEFAULTS_H_

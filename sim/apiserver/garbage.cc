@@ -1,6 +1,6 @@
 // The garbage collector and the namespace controller.
 //
-// See: docs/internals/api-server.md#deletion.
+// See: docs/internals/design.md#the-simulated-api-server.
 #include <algorithm>
 #include <memory>
 #include <optional>

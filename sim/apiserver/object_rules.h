@@ -3,7 +3,7 @@
 // These pure functions compute the object to store. Validation is separate
 // (sim/apiserver/validation.h).
 //
-// See: docs/internals/api-server.md#generation.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_OBJECT_RULES_H_
 #define SIM_APISERVER_OBJECT_RULES_H_

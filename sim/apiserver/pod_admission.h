@@ -2,7 +2,7 @@
 // ServiceAccount, Priority, DefaultTolerationSeconds and RuntimeClass. They run in that order,
 // before webhooks. tests/gate/objects_test.py compares them with a real server's.
 //
-// See: docs/internals/api-server.md#admission.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_POD_ADMISSION_H_
 #define SIM_APISERVER_POD_ADMISSION_H_

@@ -1,6 +1,6 @@
 // Checks a request's resourceVersion, UID and name.
 //
-// See: docs/internals/api-server.md#versions.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_PRECONDITIONS_H_
 #define SIM_APISERVER_PRECONDITIONS_H_

@@ -1,7 +1,7 @@
 // Validation of object metadata and of the built-in kinds, such as their immutable fields.
 //
 // See: docs/lifecycle/objects.md#plans-of-a-schema, lifecycle/api/migration.proto,
-// docs/internals/api-server.md#admission.
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_APISERVER_VALIDATION_H_
 #define SIM_APISERVER_VALIDATION_H_

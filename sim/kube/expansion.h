@@ -4,7 +4,7 @@
 // references are left unchanged. A process may therefore see a different value than the Pod spec
 // shows.
 //
-// See: configure-executor-limits, docs/internals/api-server.md#pods-and-logs.
+// See: configure-executor-limits, docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_KUBE_EXPANSION_H_
 #define SIM_KUBE_EXPANSION_H_

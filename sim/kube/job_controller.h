@@ -11,8 +11,8 @@
 // enables that fault. Pods that still run when their Job finishes are deleted and stop in a later
 // step.
 //
-// See: one-pod-or-unknown, docs/lifecycle/objects.md#job, docs/gate/properties.md,
-// docs/internals/api-server.md#jobs.
+// See: one-pod-or-unknown, docs/lifecycle/objects.md#job,
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_KUBE_JOB_CONTROLLER_H_
 #define SIM_KUBE_JOB_CONTROLLER_H_

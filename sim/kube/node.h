@@ -5,8 +5,8 @@
 // minutes the control plane marks the Pod as Failed and then deletes it, even if the process still
 // runs. A node that reconnects earlier resumes reporting.
 //
-// See: one-executor-per-realm, release-only-when-owed, docs/gate/properties.md,
-// docs/internals/api-server.md#pods-and-logs.
+// See: one-executor-per-realm, release-only-when-owed,
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_KUBE_NODE_H_
 #define SIM_KUBE_NODE_H_

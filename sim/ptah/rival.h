@@ -5,7 +5,7 @@
 // working one minute before its own could expire, and releases only a Lease that it holds. The
 // ground truth records each round as an operation of type "Rival".
 //
-// See: one-executor-per-realm, realm-held-through-the-proof, docs/gate/properties.md.
+// See: one-executor-per-realm, realm-held-through-the-proof.
 
 #ifndef SIM_PTAH_RIVAL_H_
 #define SIM_PTAH_RIVAL_H_

@@ -1,6 +1,6 @@
 // A third-party webhook that injects a sidecar into every Pod, as a service mesh does.
 //
-// See: docs/internals/api-server.md#admission.
+// See: docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_STATE_INJECTION_H_
 #define SIM_STATE_INJECTION_H_

@@ -8,7 +8,7 @@
 //
 // The scenarios in scenarios/failures/ are generated from the table, and random walks draw from it.
 //
-// See: docs/gate/failures.md.
+// See: model/scenarios/failure_table.h.
 
 #ifndef SIM_STATE_LASTING_FAILURE_H_
 #define SIM_STATE_LASTING_FAILURE_H_

@@ -3,7 +3,7 @@
 // A claimant may take over a Lease only after observing it unchanged for its whole duration. Rivals
 // observe every write immediately, so they only need to store the expiry time.
 //
-// See: takeover-waits-for-expiry, docs/gate/properties.md.
+// See: takeover-waits-for-expiry.
 
 #ifndef SIM_STATE_LEASE_WATCH_H_
 #define SIM_STATE_LEASE_WATCH_H_

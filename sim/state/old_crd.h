@@ -4,7 +4,7 @@
 // Act::kInstallCrds entry in World::person names one missing field.
 //
 // See: docs/lifecycle/objects.md#reading-and-writing,
-// docs/internals/api-server.md#fields-that-a-definition-lacks.
+// docs/internals/design.md#the-simulated-api-server.
 
 #ifndef SIM_STATE_OLD_CRD_H_
 #define SIM_STATE_OLD_CRD_H_

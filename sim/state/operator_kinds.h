@@ -1,6 +1,6 @@
 // CRD validation for the operator's kinds: required and immutable fields.
 //
-// See: docs/internals/api-server.md, docs/lifecycle/objects.md.
+// See: docs/internals/design.md#the-simulated-api-server, docs/lifecycle/objects.md.
 
 #ifndef SIM_STATE_OPERATOR_KINDS_H_
 #define SIM_STATE_OPERATOR_KINDS_H_

@@ -4,7 +4,7 @@
 // To keep the state space finite, each operation has one summary with saturating counters. The
 // summary is dropped once the operation is settled and unreferenced.
 //
-// See: docs/gate/properties.md, docs/gate/properties.md#conclusions, docs/internals/design.md.
+// See: model/judge/properties.h, model/checks/verdict.h, docs/internals/design.md.
 
 #ifndef SIM_STATE_TRUTH_H_
 #define SIM_STATE_TRUTH_H_

@@ -1,7 +1,7 @@
 // Connects the API server to a World. The hooks update the ground truth, deliver watch events and
 // validate the operator's custom resources.
 //
-// See: docs/internals/api-server.md, docs/lifecycle/objects.md#watches.
+// See: docs/internals/design.md#the-simulated-api-server, docs/lifecycle/objects.md#watches.
 
 #ifndef SIM_STATE_WORLD_HOOKS_H_
 #define SIM_STATE_WORLD_HOOKS_H_

@@ -9,7 +9,7 @@
 // See: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
 // manager-upgrade-preserves-work, changed-job-is-not-redispatched,
 // docs/lifecycle/objects.md#reading-and-writing, lifecycle/api/realm.proto,
-// docs/lifecycle/overview.md#rotation, docs/gate/properties.md.
+// docs/lifecycle/overview.md#rotation.
 
 #ifndef SIM_USERS_ADMINISTRATOR_H_
 #define SIM_USERS_ADMINISTRATOR_H_

@@ -6,7 +6,7 @@
 //
 // See: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
 // projection-is-exactly-its-plan, only-manager-writes-status,
-// docs/lifecycle/overview.md#deletion-and-suspension, docs/gate/properties.md.
+// docs/lifecycle/overview.md#deletion-and-suspension.
 
 #ifndef SIM_USERS_EDITS_H_
 #define SIM_USERS_EDITS_H_

@@ -5,7 +5,7 @@
 // kind and subresource. An overloaded server rejects all writes. A rejection starts at a request
 // that a pass sends (model/passes/pass.h). Reads and other clients are unaffected.
 //
-// See: report-a-refusal, docs/internals/decisions.md#simulator-simplifications.
+// See: report-a-refusal, docs/internals/design.md#simulator-simplifications.
 
 #ifndef SIM_USERS_REJECTIONS_H_
 #define SIM_USERS_REJECTIONS_H_

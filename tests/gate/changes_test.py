@@ -9,7 +9,7 @@ import pytest
 
 from support import TREE, programs
 
-GUIDE = (TREE / "docs/gate/add-a-write.md").read_text()
+GUIDE = (TREE / "docs/gate/extending.md").read_text()
 
 
 def scenario_with_script(gate, script, more=""):

@@ -1,4 +1,4 @@
-"""Follows the gate's tutorial and how-to guides. changes_test.py follows add-a-write.md."""
+"""Follows the gate's tutorial and how-to guides. changes_test.py adds the durable write."""
 
 import re
 
@@ -15,19 +15,17 @@ def stopgap(stopgap_program, gate_program, directory):
 
 @pytest.mark.parametrize("page, exit_codes", [
     ("tutorial", [0, 0, 1, 1, 0]),
-    ("pull-request", [0, 0, 0, 0]),
-    ("debug", [1, 0, 1, 0]),
-    ("publish-the-table", [0]),
+    ("pull-request", [0, 0, 0, 0, 0, 0]),
 ])
 def test_the_gate_prints_what_the_page_shows(stopgap, page, exit_codes):
     guides.follow(f"docs/gate/{page}.md", stopgap, exit_codes)
 
 
 def test_the_scenario_of_the_guide_reaches_its_goals(stopgap):
-    page = "docs/gate/write-a-scenario.md"
+    page = "docs/gate/extending.md"
     parts = re.findall(r"(?s)```textproto\n(.*?)```", (TREE / page).read_text("utf-8"))
     (stopgap.directory / "suspended-job-deleted.textproto").write_text("".join(parts))
-    guides.follow(page, stopgap, [0, 0])
+    guides.follow(page, stopgap, [0, 0], only="suspended-job-deleted")
 
 
 @pytest.mark.parametrize("quoted, is_shown", [

@@ -232,7 +232,7 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
         ("FAULT", "the manager crashes "), ("FIRST SIGN", "schema/a: the manage"),
         ("FAULT", "a user deletes the J"), ("FAULT", "Pod 1 is slow to sen"),
         ("VIOLATION", "schema/a: the Apply ")], trace
-    page = (TREE / "docs/gate/reports.md").read_text()
+    page = (TREE / "docs/gate/reference.md").read_text()
     quoted = re.search(rf"{command}\n(.*?)    \.\.\.\n", page, re.S)[1]
     assert comparable(printed).startswith(comparable(textwrap.dedent(quoted))), printed
 

@@ -157,6 +157,49 @@ class TestPage:
         self.press(page, browser.ARROW_UP)
         assert self.address(page) == "cause-1/step-1"
 
+    def test_keys_work_after_a_click_on_a_button(self, page):
+        page.execute_script("choose('cause-1', 0, false)")
+        page.find_element("xpath", "//button[starts-with(., 'Copy')]").click()
+        self.press(page, browser.ARROW_DOWN)
+        assert self.address(page) == "cause-1/step-1"
+
+    def test_a_link_and_a_key_bring_the_step_into_view(self, gate, chromium):
+        def is_in_view():
+            return chromium.execute_script("""
+                const box = document.querySelector('[aria-selected=true]').getBoundingClientRect();
+                return box.bottom > 0 && box.top < innerHeight""")
+
+        gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
+        browser.page_width(chromium, 390)
+        chromium.get(f"file://{gate.directory}/r.html")
+        assert not is_in_view()
+        self.press(chromium, browser.ARROW_DOWN)
+        assert is_in_view()
+        chromium.get("about:blank")
+        chromium.get(f"file://{gate.directory}/r.html#cause-1/step-3")
+        assert is_in_view()
+        browser.page_width(chromium, 1400)
+
+    def test_the_ground_truth_shows_repeated_sql(self, gate, chromium):
+        gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html")
+        for step, is_repeated in ((9, False), (10, True)):
+            chromium.execute_script(f"choose('cause-1', {step})")
+            truth = chromium.find_elements("css selector", ".panes .pane")[1].text
+            assert ("SQL was repeated" in truth) == is_repeated, truth
+
+    @pytest.mark.parametrize("code, flags, altered, meaning", [
+        (1, "--exchange mark,create", "the steps mark and create were exchanged", "has failed"),
+        (0, "--drop-assumption clocks-agree", "clocks-agree was dropped", "has passed"),
+        (0, "", "", "has passed")])
+    def test_says_what_was_altered_and_what_the_verdict_means(self, gate, chromium, code, flags,
+                                                              altered, meaning):
+        gate.report(code, f"gate schema-always --faults-max 1 {flags} --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html")
+        shown = chromium.find_element("id", "altered").text
+        assert altered in shown and bool(shown) == bool(altered)
+        assert meaning in chromium.find_element("id", "meaning").text
+
     def test_marks_the_violation(self, page):
         assert page.find_elements("css selector", ".row.violation")
 

@@ -20,7 +20,7 @@ from support import TREE
 pytestmark = pytest.mark.installs("ptah")
 
 # The rows of the write table in the operator's page "Mutation lifecycle", by the names of
-# docs/lifecycle/writes.md, with the writes to the Job and the Lease between them.
+# model/catalog/writes.cc, with the writes to the Job and the Lease between them.
 DISPATCH = ["finalizer-added", "claim-written", "lease-held", "lease-epoch-recorded",
             "snapshot-stored", "approval-spent", "dispatch-mark", "job-created", "job-recorded",
             "job-adopted", "job-cleanup-set", "lease-released", "release-cleared"]

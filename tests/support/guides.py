@@ -32,9 +32,9 @@ def shows(output, quoted):
 def follow(page, stopgap, exit_codes, only=""):
     """Runs the page's commands in order, in the directory of the Program `stopgap`.
 
-    `exit_codes` has one code for each command. `only` selects the commands that contain it.
+    `exit_codes` has one code for each command. `only` is a pattern that selects commands.
     """
-    commands = [one for one in commands_of(page) if only in one[0]]
+    commands = [one for one in commands_of(page) if re.search(only, one[0])]
     assert len(commands) == len(exit_codes), f"{page} has these commands: {commands}"
     for (command, quoted), code in zip(commands, exit_codes):
         called = command.split()[0]

@@ -16,6 +16,7 @@ TARGETS = {
     "debug_gate": "//gate/cli:stopgap-gate-debug",
     "try_program": "//try/cli:stopgap-try",
     "live_program": "//cli/live:stopgap-live",
+    "catalogues": "//reports/tables:catalogues",
     "tracer": "//try/tracer:tracer",
     "fake_sandbox": "//try/testing:fake_sandbox",
     "static_stopgap": "//cli:stopgap_anywhere",

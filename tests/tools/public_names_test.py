@@ -56,10 +56,11 @@ def assert_has_the_flags(names, program, commands):
             assert Name("flag", f"{command} {flag}") in names
 
 
-def test_the_sources_show_all_names_of_the_gate(names, gate_program):
+def test_the_sources_show_all_names_of_the_gate(names, gate_program, catalogues):
     assert_has_the_flags(names, gate_program, ("gate", "table", "witness", "replay", "merge"))
+    pages = json.loads(subprocess.check_output([catalogues]))
     for page in ("gate/properties.md", "lifecycle/rules.md"):
-        headings = re.findall(r"(?m)^### (.*)", (TREE / "docs" / page).read_text("utf-8"))
+        headings = re.findall(r"(?m)^### (.*)", pages[page])
         assert set(headings) <= {name.text for name in names}
 
 

@@ -54,7 +54,7 @@ class TestSchema:
 
 class TestRecipe:
     def test_all_examples_have_the_same_limit_and_a_nightly_campaign(self):
-        for name in ("ci/github.yml", "ci/gitlab.yml", "ci/job.yml", "try/ci.md",
+        for name in ("ci/github.yml", "ci/gitlab.yml", "ci/job.yml", "try/project.md",
                      "try/tutorial.md"):
             text = (TREE / "docs" / name).read_text()
             assert set(re.findall(r"--max-runs (\d+)", text)) == {"60"}, name

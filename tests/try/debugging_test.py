@@ -9,7 +9,7 @@ import types
 
 import pytest
 
-from support import TREE, browser
+from support import TREE, browser, programs
 from support.programs import running
 
 pytestmark = [pytest.mark.installs("full-test"), pytest.mark.xdist_group("debugging")]
@@ -83,6 +83,46 @@ def test_equal_steps_are_folded_until_one_is_selected(page):
     hidden = int(re.fullmatch(r"Show (\d+) equal steps", button.text)[1])
     button.click()
     assert (hidden >= 4, len(texts(page, ".row"))) == (True, before + hidden)
+
+
+def test_a_step_that_does_something_else_is_never_folded(page):
+    twice, = (text for text in texts(page, ".row > .unlike") if text.count("create Pod") == 2)
+    assert "create Pod default/backup-*-*, create Pod default/backup-*2-*" in twice or (
+        "create Pod default/backup-*2-*, create Pod default/backup-*-*" in twice)
+
+
+def test_each_job_has_one_name_in_all_steps(page, campaign):
+    failing = campaign.bug["comparison"]["failing"]
+    rows = [row["failing"] for row in campaign.bug["comparison"]["rows"]]
+    second = [step["label"] for step in failing].index(CREATE + "2")
+    page.execute_script(f"choose('cause-1', {rows.index(second)})")
+    assert CREATE + "2" in texts(page, ".row[aria-selected=true]")[0]
+    assert "Job default/backup-*2 is created" in texts(page, ".panes")[0]
+    page.switch_to.active_element.send_keys(browser.ARROW_DOWN)
+    in_failing, in_reference = texts(page, ".panes .pane")
+    assert re.search(r'status.job not set "backup-\*2"', in_failing), in_failing
+    assert re.search(r'status.job not set "backup-\*"', in_reference), in_reference
+    assert "*2 is the second object" in texts(page, "#cause")[0]
+
+
+def test_the_matrix_keeps_its_names_and_counts_the_hidden_columns(page):
+    browser.page_width(page, 390)
+    more, name = (page.find_element("css selector", f"#matrix {one}")
+                  for one in (".more", "tbody th"))
+    programs.wait_until(lambda: "more column" in more.text)
+    left = name.location["x"]
+    page.execute_script("document.querySelector('#matrix .scroll').scrollLeft = 1e6")
+    programs.wait_until(lambda: "more column" not in more.text)
+    assert name.location["x"] == left
+    browser.page_width(page, 1400)
+
+
+def test_the_filter_of_checks_ignores_case(page):
+    page.find_element("css selector", "#checks summary").click()
+    page.find_element("css selector", "#checks input").send_keys("job")
+    shown = texts(page, "#checks tbody tr:not([hidden])")
+    assert shown and all("job" in row.lower() for row in shown)
+    assert any("create Job" in row for row in shown)
 
 
 def test_every_step_has_a_panel(page, campaign):

@@ -62,20 +62,20 @@ def test_the_tutorial_tests_a_new_kubebuilder_project(stopgap, directory, monkey
 
 
 def test_a_finding_reads_as_in_the_guide(stopgap):
-    guides.follow("docs/try/fix-a-finding.md", stopgap, [1, 1, 0])
+    guides.follow("docs/try/findings.md", stopgap, [1, 1, 0])
 
 
-def test_the_guide_leads_to_a_first_verdict(stopgap, project):
-    guides.follow("docs/try/first-verdict.md", stopgap, [0, 0, 1])
+def test_the_guide_makes_the_reference_run_work(stopgap, project):
+    guides.follow("docs/try/project.md", stopgap, [0, 0])
 
 
 @pytest.mark.installs("postgres")
 def test_the_guide_adds_postgres(stopgap, project):
-    guides.follow("docs/try/add-a-server.md", stopgap, [3, 0, 0, 0, 1])
+    guides.follow("docs/try/applications.md", stopgap, [3, 0, 0, 0, 1], only="^(?!.*--example)")
 
 
 @pytest.mark.installs("full-test")
-@pytest.mark.parametrize("page", ["first-verdict", "fix-a-finding", "add-a-server"])
+@pytest.mark.parametrize("page", ["findings", "applications"])
 def test_the_settings_of_a_guide_are_valid(stopgap, page):
     import jsonschema
 

@@ -1,4 +1,4 @@
-"""Checks campaigns with real containers, as docs/try/pods.md describes them."""
+"""Checks campaigns with real containers, as docs/try/applications.md describes them."""
 
 import json
 import os
@@ -115,7 +115,7 @@ def test_the_example_loses_its_keys_and_the_fixed_one_does_not(project):
     project.give_to_nobody()
     output = project.stopgap(1, "try", "--config=redis.yaml", "--html=report.html", *ONLY_COMMANDS,
                              **NOBODY)
-    page = (TREE / "docs/try/pods.md").read_text()
+    page = (TREE / "docs/try/applications.md").read_text().partition("\n## Real containers")[2]
     for line in re.findall(r"^ +((?:BUG|actual|faults) .*)", page, re.MULTILINE):
         assert line in output
     assert "`verify` passes at each convergence point of the reference run" in output
@@ -182,7 +182,7 @@ def test_make_image_names_a_missing_library(project):
 
 
 def test_the_page_quotes_the_example():
-    page = (TREE / "docs/try/pods.md").read_text()
+    page = (TREE / "docs/try/applications.md").read_text().partition("\n## Real containers")[2]
     quoted = textwrap.dedent(re.search(r"^ +steps:\n(.+\n)+", page, re.MULTILINE)[0])
     assert quoted in (TREE / "examples/redis/stopgap.yaml").read_text()
 

@@ -287,7 +287,6 @@ class TestFile:
 
         text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),
                                   re.DOTALL))
-        text = "".join(text.rsplit("rules:\n", 1))  # The last example continues the list.
         jsonschema.validate(yaml.safe_load(text), project.schema)
         project.write(
             {**KUBEBUILDER, "config/samples/database.yaml": TASK, "test/restore.yaml": TASK})
@@ -914,7 +913,7 @@ class TestKustomize:
         real.init(KUBEBUILDER, "--", CONTROLLERS)
         output = real.stopgap(1, "try", "--max-runs=30", "--accept=See issue 123.", "--verbose")
         assert "RBAC of ServiceAccount tasks/task-operator" in output
-        documented = (TREE / "docs/try/project.md").read_text("utf-8")
+        documented = (TREE / "docs/try/findings.md").read_text("utf-8")
         assert real.read()[real.read().index("rules:"):] in documented
         output = real.stopgap(0, "try", "--max-runs=30", "--apply=config/samples")
         assert re.search("verdict: no bugs; .*1 skipped sample; .*1 rule used", output)

@@ -2,7 +2,8 @@
 """Builds the documentation as a searchable site, with mdBook, which it installs first.
 
 The navigation follows the lists of docs/README.md. The site needs no other server: it has a page
-for each source file that the documentation links to, and one real report of each program.
+for each source file that the documentation links to, and one real report of each program. It also
+has the catalogues of properties, rules and writes, which are generated here and not checked in.
 
 Exit codes: 0 built; 1 a link is broken, or a page is missing from docs/README.md; 2 a program
 could not be installed or has failed.
@@ -11,10 +12,12 @@ could not be installed or has failed.
 import argparse
 import html
 import html.parser
+import json
 import os
 import pathlib
 import re
 import shutil
+import string
 import subprocess
 import sys
 import tempfile
@@ -31,35 +34,47 @@ REPORTS = (
 )
 # A block of code, which is left alone, or the target of a relative link.
 LINK = re.compile(r"(?ms)^```.*?^```|`[^`\n]*`|(?<=\]\()(?P<path>(?!\w+:)[^)\s#]+)")
-SOURCE_PAGE = """<!DOCTYPE html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<title>{path}</title><h1 style="font: bold 1rem monospace">{path}</h1><pre>{text}</pre></html>
-"""
+# Code, a heading or a link, which is left alone, or else a name of three or more words.
+NAME = re.compile(r"(?ms)^```.*?^```|^(?:    |#)[^\n]*|`[^`]*`|\[[^][]*\]\([^)]*\)"
+                  r"|(?<![\w./#-])(?P<name>[a-z]+(?:-[a-z]+){2,})(?![\w/-]|\.\w)")
 
 
-def summary(contents):
+def summary(contents, catalogues):
     """Returns mdBook's SUMMARY.md for the text of docs/README.md.
 
-    A second-level heading starts a part, and a third-level one a folded group. Each item of a list
-    that begins with a link is a page.
+    A heading starts a part. Each item of a list that begins with a link is a page. The catalogues
+    are the last part.
     """
     lines = ["[Stopgap](README.md)", f"[Contents]({CONTENTS})",
              "[Example reports](example-reports.md)"]
-    indent = ""
     for line in contents.splitlines():
         if line.startswith("## "):
             lines += ["", f"# {line[3:]}", ""]
-            indent = ""
-        elif line.startswith("### "):
-            lines.append(f"- [{line[4:]}]()")
-            indent = "  "
         elif item := re.match(r"- \[(.+?)\]\((\S+\.md)\)", line):
-            lines.append(f"{indent}- [{item[1]}]({os.path.normpath('docs/' + item[2])})")
+            lines.append(f"- [{item[1]}]({os.path.normpath('docs/' + item[2])})")
+    lines += ["", "# Catalogues", ""]
+    lines += [f"- [{text.splitlines()[0][2:]}]({page})" for page, text in catalogues.items()]
     return "\n".join(lines) + "\n"
 
 
-def copy_page(tree, page, sources):
-    """Copies a page, and the other files to which it links, to the directory `sources`.
+def with_linked_names(page, text, entries):
+    """Returns the text with a link from each name to its entry. `entries` has each name's page."""
+    def link(match):
+        if match["name"] not in entries:
+            return match[0]
+        return f"[{match[0]}]({os.path.relpath(entries[match[0]], page.parent)}#{match[0]})"
+
+    return NAME.sub(link, text)
+
+
+def source_page(path, text, contents):
+    lines = "".join(f"<span>{html.escape(line)}</span>\n" for line in text.splitlines())
+    return string.Template((HERE / "source_page.html").read_text("utf-8")).substitute(
+        path=html.escape(path), lines=lines, contents=contents)
+
+
+def write_page(tree, page, text, sources):
+    """Writes a page, and the other files to which it links, to the directory `sources`.
 
     A browser would download a source file, so each gets a page that shows it.
     """
@@ -76,12 +91,12 @@ def copy_page(tree, page, sources):
             shutil.copyfile(tree / path, copy)
         else:
             copy = copy.with_name(copy.name + ".html")
-            text = html.escape((tree / path).read_text("utf-8"))
-            copy.write_text(SOURCE_PAGE.format(path=path, text=text), "utf-8")
+            contents = os.path.relpath((sources / CONTENTS).with_suffix(".html"), copy.parent)
+            copy.write_text(source_page(path, (tree / path).read_text("utf-8"), contents), "utf-8")
         return os.path.relpath(copy, sources / page.parent)
 
     (sources / page).parent.mkdir(parents=True, exist_ok=True)
-    (sources / page).write_text(LINK.sub(publish, (tree / page).read_text("utf-8")), "utf-8")
+    (sources / page).write_text(LINK.sub(publish, text), "utf-8")
 
 
 def run(command, expected_code=0, **options):
@@ -141,16 +156,25 @@ def broken_links(site):
     return broken
 
 
-def build(tree, book, stopgap):
+def read_catalogues(program):
+    """Returns the text of each catalogue by its path in the tree."""
+    return {pathlib.Path("docs", name): text
+            for name, text in sorted(json.loads(run([program])).items())}
+
+
+def build(tree, book, stopgap, catalogues):
     """Builds the site in `book`/site, and returns the problems. `book` is an empty directory."""
     sources = book / "src"
     pages = sorted(path.relative_to(tree) for path in (*tree.glob("*.md"),
                                                        *tree.glob("docs/**/*.md")))
-    navigation = summary((tree / CONTENTS).read_text("utf-8"))
+    navigation = summary((tree / CONTENTS).read_text("utf-8"), catalogues)
     if unlisted := [page for page in pages if f"]({page})" not in navigation]:
         return [f"{page}: not listed in {CONTENTS}" for page in unlisted]
-    for page in pages:
-        copy_page(tree, page, sources)
+    texts = {page: (tree / page).read_text("utf-8") for page in pages} | catalogues
+    entries = {name: page for page, text in catalogues.items()
+               for name in re.findall(r"(?m)^##+ (\S+)$", text)}
+    for page, text in texts.items():
+        write_page(tree, page, with_linked_names(page, text, entries), sources)
     (sources / "SUMMARY.md").write_text(navigation, "utf-8")
     write_reports(stopgap, sources)
 
@@ -173,7 +197,8 @@ def main():
     book = TREE / ".stopgap/book"
     shutil.rmtree(book, ignore_errors=True)
     book.mkdir()
-    if problems := build(TREE, book, str(TREE / "stopgap")):
+    catalogues = read_catalogues(run([TREE / "tools/setup/build", "catalogues"]))
+    if problems := build(TREE, book, str(TREE / "stopgap"), catalogues):
         sys.exit("\n".join(problems))
     print(f"Open {book}/site/index.html")
 

@@ -1,4 +1,4 @@
-"""Puts hand-written mutants behind switches, as alternative bodies of the functions they edit."""
+"""Puts the listed mutants behind switches, as alternative bodies of the functions they edit."""
 
 import collections
 

@@ -20,7 +20,7 @@ inline int SelectedNumber() {
   return number;
 }
 
-// Returns whether the hand-written mutant `number`, from 1, is on. A constexpr function may call
+// Returns whether the listed mutant `number`, from 1, is on. A constexpr function may call
 // this, but evaluating it at compile time is an error, because the switch would have no effect.
 constexpr bool Selected(int number) { return number > 0 && number == SelectedNumber(); }
 

@@ -12,7 +12,7 @@ constexpr auto kChecks = std::to_array<Check>({
      .name = "verify",
      .oracle = OracleKind::kInvariant,
      .title = "fails `verify`$detail",
-     .meaning = "Your [`verify` command](pods.md#clients) fails."},
+     .meaning = "Your [`verify` command](applications.md#clients) fails."},
     {.kind = CheckKind::kInvariant,
      .name = "invariant",
      .oracle = OracleKind::kInvariant,
@@ -157,7 +157,7 @@ constexpr auto kChecks = std::to_array<Check>({
      .name = "missing",
      .oracle = OracleKind::kState,
      .title = "is missing$detail",
-     .meaning = "An object or an [external entry](pods.md#entries) is missing."},
+     .meaning = "An object or an [external entry](applications.md#entries) is missing."},
     {.kind = CheckKind::kExtra,
      .name = "extra",
      .oracle = OracleKind::kState,
@@ -273,8 +273,9 @@ constexpr auto kChecks = std::to_array<Check>({
      .name = "unready",
      .oracle = OracleKind::kHealth,
      .title = "",
-     .meaning = "An object is [not ready](debugging.md#inconclusive-results) in the reference run "
-                "itself."},
+     .meaning =
+         "An object is [not ready](requirements.md#inconclusive-results) in the reference run "
+         "itself."},
     {.kind = CheckKind::kError,
      .name = "error",
      .oracle = OracleKind::kHealth,

@@ -1,4 +1,5 @@
-// `stopgap check`: executes only the runs without faults. See docs/try/debugging.md.
+// `stopgap check`: executes only the runs without faults. See
+// docs/try/requirements.md#the-reference-run.
 
 #ifndef TRY_COMMANDS_CHECK_H_
 #define TRY_COMMANDS_CHECK_H_

@@ -1,5 +1,5 @@
 // Makes the images of a project available to its sandboxes, which have no network.
-// See: docs/try/pods.md
+// See: docs/try/applications.md
 
 #ifndef TRY_COMMANDS_IMAGES_H_
 #define TRY_COMMANDS_IMAGES_H_

@@ -1,5 +1,5 @@
 // `stopgap record`: turns the writes of a client, such as an end-to-end test, into a workload.
-// See: docs/try/workloads.md#recording
+// See: docs/try/project.md#recording
 
 #ifndef TRY_COMMANDS_RECORD_H_
 #define TRY_COMMANDS_RECORD_H_

@@ -1,6 +1,6 @@
 // The table of what happens to a Pod and when. All faults of single Pods are planned from it, and
 // each of its cells gets an early run.
-// See: "Faults of Pods" in docs/internals/try-search.md
+// See: docs/internals/try.md#faults-of-pods
 
 #ifndef TRY_FAULTS_POD_TABLE_H_
 #define TRY_FAULTS_POD_TABLE_H_

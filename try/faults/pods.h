@@ -1,5 +1,5 @@
 // Chooses the Pods and the steps that the faults of the cluster hit.
-// See: "Default faults" in docs/internals/try-search.md
+// See: docs/internals/try.md#default-faults
 #ifndef TRY_FAULTS_PODS_H_
 #define TRY_FAULTS_PODS_H_
 

@@ -1,6 +1,6 @@
 // Decides whether a history shows a bug. The oracles compare it with the reference run, other runs
 // qualify each difference, and the rules decide.
-// See: docs/internals/try-oracles.md
+// See: docs/internals/try.md#the-oracles
 
 #ifndef TRY_ORACLES_ORACLE_H_
 #define TRY_ORACLES_ORACLE_H_

@@ -1,4 +1,4 @@
-// Tests each oracle in both directions on hand-written histories.
+// Tests each oracle in both directions on constructed histories.
 
 #include "try/oracles/oracle.h"
 

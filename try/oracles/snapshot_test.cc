@@ -22,7 +22,7 @@ namespace {
 constexpr char kUid[] = "11111111-2222-3333-4444-555555555555";
 constexpr char kOtherUid[] = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee";
 
-// Provides a snapshot directory with hand-written content.
+// Provides a snapshot directory with constructed content.
 class SnapshotStoreTest : public testing::Test {
  protected:
   void SetUp() override {

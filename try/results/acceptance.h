@@ -1,6 +1,6 @@
 // Derives the rule that accepts a finding as a known bug. It matches only the differences that the
 // finding's runs have shown.
-// See: docs/try/project.md#known-bugs
+// See: docs/try/findings.md#accepting-a-finding
 
 #ifndef TRY_RESULTS_ACCEPTANCE_H_
 #define TRY_RESULTS_ACCEPTANCE_H_

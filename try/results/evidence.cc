@@ -18,6 +18,7 @@
 #include "reports/result.h"
 #include "try/oracles/json.h"
 #include "try/results/missing_features.h"
+#include "try/results/run_names.h"
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
@@ -34,33 +35,34 @@ class Differ {
   // Pairs objects by UID within a run, and by title across runs.
   enum class Match { kByUid, kByTitle };
 
-  ObjectDiffs Diff(const Snapshot& before, const Snapshot& after, Match match) {
-    const auto find = [&](const Snapshot& in, const auto& entry) {
-      return match == Match::kByUid ? in.FindUid(entry.second->uid) : in.Find(entry.first);
+  // A snapshot, and the names to show in place of its own.
+  struct Side {
+    const Snapshot& snapshot;
+    RunNames::Replacements names = {};
+  };
+
+  ObjectDiffs Diff(const Side& before, const Side& after, Match match) {
+    const auto find = [&](const Side& in, const auto& entry) {
+      const Object* namesake = in.snapshot.Find(entry.first);
+      if (match == Match::kByTitle || namesake == entry.second) return namesake;
+      return in.snapshot.FindUid(entry.second->uid);
     };
     ObjectDiffs diffs;
-    for (const auto& entry : before.objects) {
-      if (after.Find(entry.first) == entry.second || find(after, entry) != nullptr) continue;
+    for (const auto& entry : before.snapshot.objects) {
+      if (find(after, entry) != nullptr) continue;
       reports::ObjectDiff& diff = *diffs.Add();
-      diff.set_object(TitleOf(entry.first));
+      diff.set_object(absl::StrReplaceAll(TitleOf(entry.first), before.names));
       diff.set_change("removed");
     }
-    const Fields none;
-    for (const auto& entry : after.objects) {
-      if (before.Find(entry.first) == entry.second) continue;
+    for (const auto& entry : after.snapshot.objects) {
       const Object* old = find(before, entry);
-      const Fields &from = old == nullptr ? none : old->fields, &to = entry.second->fields;
+      if (old == entry.second) continue;
+      const Fields from = old == nullptr ? Fields() : Renamed(old->fields, before.names);
+      const Fields to = Renamed(entry.second->fields, after.names);
       reports::ObjectDiff diff;
-      diff.set_object(TitleOf(entry.first));
+      diff.set_object(absl::StrReplaceAll(TitleOf(entry.first), after.names));
       diff.set_change(old == nullptr ? "added" : "changed");
-      // Objects with alike generated names are numbered again in each snapshot.
-      const bool is_renumbered =
-          match == Match::kByUid && old != nullptr &&
-          (before.Find(entry.first) != old || old->owner != entry.second->owner);
       for (const std::string& path : ChangedPaths(from, to)) {
-        if (is_renumbered && from.contains(path) && to.contains(path) &&
-            WithoutNumbers(from.at(path).text) == WithoutNumbers(to.at(path).text))
-          continue;
         reports::ObjectDiff::Field& field = *diff.add_fields();
         field.set_path(path);
         field.set_before(Text(entry.first, from, path));
@@ -72,6 +74,15 @@ class Differ {
   }
 
  private:
+  static Fields Renamed(const Fields& fields, const RunNames::Replacements& names) {
+    Fields renamed;
+    for (auto [path, value] : fields) {
+      value.text = absl::StrReplaceAll(value.text, names);
+      renamed.emplace(absl::StrReplaceAll(path, names), std::move(value));
+    }
+    return renamed;
+  }
+
   std::string Text(const Subject& object, const Fields& fields, const std::string& path) {
     const auto field = fields.find(path);
     if (field == fields.end()) return "";
@@ -94,14 +105,19 @@ using HistorySteps = std::vector<HistoryStep>;
 void AddRunSteps(const History& history, const HistorySteps& all, SnapshotStore& snapshots,
                  Differ& differ, RunSteps& steps) {
   std::string before = history[0].request.snapshot;
+  RunNames names;
+  RunNames::Replacements old_names = names.Add(snapshots.Get(before));
   for (const HistoryStep& step : all) {
+    const RunNames::Replacements new_names = names.Add(snapshots.Get(step.snapshot));
     reports::RunStep& added = *steps.Add();
     added.set_actor(step.actor);
-    added.set_label(step.label);
+    added.set_label(names.LabelOf(step, snapshots));
     added.set_response(step.response);
     added.mutable_faults()->Assign(step.faults.begin(), step.faults.end());
     *added.mutable_changes() =
-        differ.Diff(snapshots.Get(before), snapshots.Get(step.snapshot), Differ::Match::kByUid);
+        differ.Diff({snapshots.Get(before), old_names}, {snapshots.Get(step.snapshot), new_names},
+                    Differ::Match::kByUid);
+    old_names = new_names;
     before = step.snapshot;
   }
 }
@@ -230,8 +246,8 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
   const int64_t step = failing.differences[0].step;
   comparison.set_workload_step(static_cast<uint32_t>(step));
   *comparison.mutable_state() =
-      differ.Diff(snapshots.Get(StateAfterStep(reference, step)),
-                  snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
+      differ.Diff({snapshots.Get(StateAfterStep(reference, step))},
+                  {snapshots.Get(StateAfterStep(failing.history, step))}, Differ::Match::kByTitle);
 }
 
 SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,

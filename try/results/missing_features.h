@@ -1,6 +1,6 @@
 // Reports the kinds and fields that the runs have used, but that the sandbox's built-in controllers
 // ignore, and what is imitated or not compared in the application.
-// See: docs/try/cluster.md, docs/try/applications.md
+// See: docs/try/sandbox.md#the-built-in-controllers, docs/try/applications.md
 
 #ifndef TRY_RESULTS_MISSING_FEATURES_H_
 #define TRY_RESULTS_MISSING_FEATURES_H_

@@ -1,5 +1,5 @@
 // Groups failing runs by their roots, so that each bug is reported once.
-// See: docs/internals/try-oracles.md#findings
+// See: docs/internals/try.md#findings
 
 #ifndef TRY_SEARCH_CAUSE_H_
 #define TRY_SEARCH_CAUSE_H_

@@ -5,7 +5,7 @@
 //   executor.Queue(SelectRuns(executor.plan(), OrderAlone(executor.plan()), reference, session));
 //   const Exploration exploration = std::move(executor).Finish();
 //
-// See: "Phases" in docs/internals/try-search.md
+// See: docs/internals/try.md#phases
 
 #ifndef TRY_SEARCH_EXECUTOR_H_
 #define TRY_SEARCH_EXECUTOR_H_

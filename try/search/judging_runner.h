@@ -1,5 +1,5 @@
 // Limits the runs that the oracles execute to judge a difference, so that a campaign keeps to its
-// estimate. See: docs/try/campaigns.md#unconfirmed-differences
+// estimate. See: docs/try/project.md#unconfirmed-differences
 
 #ifndef TRY_SEARCH_JUDGING_RUNNER_H_
 #define TRY_SEARCH_JUDGING_RUNNER_H_

@@ -1,6 +1,6 @@
 // Orders the runs of a campaign, so that a short prefix covers many kinds of fault, steps and call
 // sites. The order follows from what the writes of the reference runs do, and never from a name.
-// See: "Order" in docs/internals/try-search.md
+// See: docs/internals/try.md#order
 
 #ifndef TRY_SEARCH_ORDER_H_
 #define TRY_SEARCH_ORDER_H_

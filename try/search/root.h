@@ -1,5 +1,5 @@
 // Traces the differences of a history to the write at which it departs from the reference run.
-// See: docs/internals/try-oracles.md#findings
+// See: docs/internals/try.md#findings
 
 #ifndef TRY_SEARCH_ROOT_H_
 #define TRY_SEARCH_ROOT_H_

@@ -24,7 +24,7 @@ struct PlanSummary {
   std::string Text() const { return kinds.empty() ? Size() : Size() + ": " + kinds; }
 };
 
-// The value of --max-runs that docs/try/ci.md recommends.
+// The value of --max-runs that docs/try/project.md#running-in-ci recommends.
 inline constexpr size_t kPullRequestRuns = 60;
 
 // Returns a line with the size of the workloads' plans together, unless there is no plan. If they

@@ -1,5 +1,5 @@
 // The sandboxes, snapshots and settings that all phases of the search in one workload use.
-// See: "Phases" in docs/internals/try-search.md
+// See: docs/internals/try.md#phases
 
 #ifndef TRY_SEARCH_SESSION_H_
 #define TRY_SEARCH_SESSION_H_

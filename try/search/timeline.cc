@@ -61,16 +61,21 @@ std::string LabelInTimeline(WriteTarget write) {
   return LabelWithoutWriter(write);
 }
 
+constexpr size_t kListedWritesMax = 4;
+
+bool IsNotable(const WriteTarget& write) {
+  const bool is_major =
+      write.by() == WriteRecord::USER || IsOneOf(write.verb(), {"create", "delete"});
+  return is_major && write.subresource().empty();
+}
+
 // Summarizes consecutive writes by a writer other than the controller. Lists the first few
 // creations, deletions and user writes, and counts the rest.
 std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
-  constexpr size_t kListedMax = 4;
   std::vector<std::string> listed;
   for (const WriteTarget& write : writes) {
-    const bool is_major =
-        write.by() == WriteRecord::USER || IsOneOf(write.verb(), {"create", "delete"});
-    const bool is_notable = is_major && write.subresource().empty();
-    if (is_notable && listed.size() < kListedMax) listed.push_back(LabelInTimeline(write));
+    if (IsNotable(write) && listed.size() < kListedWritesMax)
+      listed.push_back(LabelInTimeline(write));
   }
   if (const size_t more = writes.size() - listed.size(); more > 0) {
     listed.push_back(
@@ -100,6 +105,7 @@ class RunSteps {
     const std::string response = ResponseTo(write);
     Add({.type = Type::kWrites, .writes = {target}, .response = response}, WhoOf(write), label,
         write.snapshot(), write.log_lines());
+    steps_.back().named = {&write};
     steps_.back().is_own_write = true;
     steps_.back().response = response;
   }
@@ -108,6 +114,7 @@ class RunSteps {
   void AddInjectedWrite(const WriteRecord& write, const WriteTarget& target) {
     Add({.type = Type::kWrites, .writes = {target}}, WhoOf(write), LabelInTimeline(target),
         write.snapshot(), write.log_lines());
+    steps_.back().named = {&write};
   }
 
   // Extends the last step if it has writes of the same writer.
@@ -115,7 +122,9 @@ class RunSteps {
     const bool extends_last =
         !others_.empty() && others_.back().by() == write.by() && !write.snapshot().empty();
     std::vector<WriteTarget> writes;
+    std::vector<const WriteRecord*> named;
     if (extends_last) {
+      named = std::move(steps_.back().named);
       writes = std::move(others_);
       steps_.pop_back();
     }
@@ -123,6 +132,8 @@ class RunSteps {
     HistoryStep::Key key = {Type::kWrites};
     if (write.by() != WriteRecord::CLUSTER) key.writes = writes;
     Add(key, WhoOf(write), SummaryOfWrites(writes), write.snapshot(), write.log_lines());
+    if (IsNotable(target) && named.size() < kListedWritesMax) named.push_back(&write);
+    steps_.back().named = std::move(named);
     others_ = std::move(writes);
   }
 

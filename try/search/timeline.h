@@ -30,6 +30,7 @@ struct HistoryStep {
   size_t segment = 0;  // Index into the history.
   std::string actor;   // "controller", "user", "cluster" or "external".
   std::string label;
+  std::vector<const WriteRecord*> named = {};  // The writes that `label` names, in its order.
   bool is_own_write = false;
   std::string response = {};  // Set if the controller's write was lost or rejected.
   std::vector<std::string> faults = {};

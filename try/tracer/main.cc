@@ -1,6 +1,6 @@
 // Runs unmodified Linux programs deterministically: on a virtual clock, one thread at a time, and
 // with seeded random numbers. It needs no privileges. The sandbox uses it through the Go package
-// internal/host/lockstep, which also holds its tests. See: docs/internals/lockstep.md
+// internal/host/lockstep, which also holds its tests. See: docs/internals/try.md#lockstep
 //
 // PAGE is the path of a file with a Page, which the client creates.
 //

@@ -1,6 +1,6 @@
 // The state on which a what-if script runs: a copy of the stored objects, one manager and a clock.
 //
-// See: docs/gate/what-if.md#paths.
+// See: docs/gate/extending.md#paths.
 
 #ifndef MODEL_CHECKS_SAMPLED_EDITED_STATE_H_
 #define MODEL_CHECKS_SAMPLED_EDITED_STATE_H_

@@ -1,6 +1,6 @@
 // Parses and validates what-if scripts. what_if.h runs them.
 //
-// See: docs/gate/what-if.md.
+// See: docs/gate/extending.md#what-if-scripts.
 
 #ifndef MODEL_CHECKS_SAMPLED_SCRIPT_H_
 #define MODEL_CHECKS_SAMPLED_SCRIPT_H_

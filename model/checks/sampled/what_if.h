@@ -5,7 +5,7 @@
 // webhook, and no ground truth. So a script cannot tell harm from an intended change, and its
 // failure is never a violation.
 //
-// See: docs/gate/what-if.md.
+// See: docs/gate/extending.md#what-if-scripts.
 
 #ifndef MODEL_CHECKS_SAMPLED_WHAT_IF_H_
 #define MODEL_CHECKS_SAMPLED_WHAT_IF_H_

@@ -3,7 +3,7 @@
 // A recording is a tab-separated table of random writes to a custom resource, each with the real
 // server's response and the resulting object.
 //
-// See: docs/internals/api-server.md#conformance-tests.
+// See: docs/internals/design.md#conformance-tests.
 
 #ifndef SIM_APISERVER_RECORDING_RECORDING_H_
 #define SIM_APISERVER_RECORDING_RECORDING_H_

@@ -47,7 +47,7 @@ TEST(RecordingTest, BothServersAgreeOnAllThatWasRecorded) {
   EXPECT_EQ(verdict.differing, 0) << verdict.first;
 }
 
-// See docs/internals/api-server.md#conformance-tests.
+// See docs/internals/design.md#conformance-tests.
 TEST(RecordingTest, Kubernetes134DiffersOnlyInTheVersionAfterANoOpStatusWrite) {
   auto writes = ReadRecording(RecordedByARealServer("recorded-1.34.tsv"));
   ASSERT_TRUE(writes.ok()) << writes.status();

@@ -1,6 +1,14 @@
 // The availability oracle: checks that groups of Pods keep serving, and that the controller has a
 // leader. The sandbox forms the groups; see protocol::PodGroup.
-// See: docs/internals/try-oracles.md#availability
+//
+// An outage is over by the time the cluster converges, so this looks at every write. A group is the
+// long-running Pods of one owner, or those of one PodDisruptionBudget. A write disrupts it if at
+// least two of its usual Pods are then unready, and no Pod is ready, or fewer than the budget
+// requires.
+//
+// That does not count if the reference run has it too, if the user has deleted the Pods, or if the
+// fault itself can stop Pods or is `stale-state`. A Deployment with the strategy Recreate may also
+// stop all its Pods.
 
 #ifndef TRY_ORACLES_CHECKS_AVAILABILITY_H_
 #define TRY_ORACLES_CHECKS_AVAILABILITY_H_

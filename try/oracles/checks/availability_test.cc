@@ -1,4 +1,4 @@
-// Tests the availability oracle in both directions on hand-written records.
+// Tests the availability oracle in both directions on constructed records.
 
 #include "try/oracles/checks/availability.h"
 

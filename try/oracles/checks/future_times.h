@@ -1,6 +1,10 @@
 // Compares the times that lay in the future when they were stored, such as a credential's expiry.
 // A state has only a symbol for each time. Past times are not compared.
-// See: "Future times" in docs/internals/try-oracles.md
+//
+// A time counts as future if it lay more than a minute ahead. An expiry may be counted from a fixed
+// moment, from its write, or from an event in between. So if a fault delays the write by ten
+// minutes, the time may be up to ten minutes later than in the reference run. The delay of any
+// earlier step counts too, and another minute allows for rounding.
 
 #ifndef TRY_ORACLES_CHECKS_FUTURE_TIMES_H_
 #define TRY_ORACLES_CHECKS_FUTURE_TIMES_H_

@@ -1,6 +1,6 @@
 // The relation "this object can replace that one". A repair may give a replacement another number
 // or another generated name, but it keeps the kind, the owner and the stem of the name.
-// See: "Requirements" in docs/internals/try-oracles.md
+// See: docs/internals/try.md#requirements
 #ifndef TRY_ORACLES_CHECKS_LINEAGE_H_
 #define TRY_ORACLES_CHECKS_LINEAGE_H_
 

@@ -1,7 +1,7 @@
 // Tells a value that records the controller's history from a wrong result. Each test needs both a
 // certain form of the difference and an experiment. None looks at a name; the rules say in which
 // parts of an object the outcome counts.
-// See: docs/internals/try-oracles.md#records-of-history
+// See: docs/internals/try.md#records-of-history
 
 #ifndef TRY_ORACLES_EXPERIMENTS_BOOKKEEPING_H_
 #define TRY_ORACLES_EXPERIMENTS_BOOKKEEPING_H_

@@ -1,5 +1,9 @@
 // Judges future times by runs whose clock is shifted.
-// See: "Future times" in docs/internals/try-oracles.md
+//
+// - Other seeds and a shifted clock show whether the time varies without faults, as with jitter.
+// - A run without faults that starts as late as the write shows whether the delay has crossed a
+//   boundary, such as a tick of a schedule.
+// - A restart of the idle controller, 67 s later, shows whether a restart alone moves the time.
 
 #ifndef TRY_ORACLES_EXPERIMENTS_CLOCK_H_
 #define TRY_ORACLES_EXPERIMENTS_CLOCK_H_

@@ -1,6 +1,11 @@
 // Finds the objects and fields that remain after the user has deleted a custom resource, and that a
 // run lacks in which the controller never sees that resource.
-// See: "Deletions" in docs/internals/try-oracles.md
+//
+// Another resource that remains may have traces of its own earlier steps. A leftover must then also
+// exist in a direct creation of all resources, one step earlier.
+//
+// All leftovers are one warning. The gravest gives its title: a setting such as a taint, then a
+// workload, another object, a label, a status and an annotation.
 
 #ifndef TRY_ORACLES_EXPERIMENTS_LEFTOVERS_H_
 #define TRY_ORACLES_EXPERIMENTS_LEFTOVERS_H_

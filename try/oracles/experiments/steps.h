@@ -1,6 +1,15 @@
 // Examines the steps of the reference run itself: an edit must end as the direct creation of the
 // edited objects does, and no step may need a restart.
-// See: "Steps" in docs/internals/try-oracles.md
+//
+// Suppose that a step changes `replicas` from 1 to 3. A second run creates the resource with 3
+// replicas. If the two runs end differently, the idle controller is restarted in the first. If that
+// completes the step, and waiting longer does not, it is the bug `needs-restart`. Any remaining
+// difference is a warning.
+//
+// A field that only an edit sets is a trace of the earlier state, such as an annotation with the
+// previous image. Another value after a fault counts as a record of history (bookkeeping.h). A
+// replacement has no such trace. So if a run creates an object in a later step than the reference
+// run does, each of its fields may also have the value of a direct creation.
 
 #ifndef TRY_ORACLES_EXPERIMENTS_STEPS_H_
 #define TRY_ORACLES_EXPERIMENTS_STEPS_H_

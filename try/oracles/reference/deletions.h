@@ -1,5 +1,12 @@
 // Finds the deletions that a finalizer of the controller keeps from ending in a run without faults.
-// See: "Deletions" in docs/internals/try-oracles.md
+//
+// The errors that the controller meets from then on belong to that bug. In these cases it is no
+// bug, and a terminating custom resource makes the result inconclusive:
+// - The deletion ends in a run that lasts another hour and another horizon.
+// - The workload has deleted the controller's Deployment, its ServiceAccount or one of its
+//   bindings.
+// - The object is an input of the user that a remaining resource may still use.
+// - The finalizer was added by the user or a webhook.
 
 #ifndef TRY_ORACLES_REFERENCE_DELETIONS_H_
 #define TRY_ORACLES_REFERENCE_DELETIONS_H_

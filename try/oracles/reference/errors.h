@@ -1,6 +1,6 @@
 // Decides which errors of a run show that the controller cannot do its work. A working controller
 // meets errors too, so most count only if they last.
-// See: "Inconclusive results" in docs/try/debugging.md
+// See: docs/try/requirements.md#inconclusive-results
 
 #ifndef TRY_ORACLES_REFERENCE_ERRORS_H_
 #define TRY_ORACLES_REFERENCE_ERRORS_H_

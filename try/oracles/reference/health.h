@@ -1,7 +1,7 @@
 // Decides from a run's observations whether the controller did its work. If it did not, equal end
 // states would prove nothing. errors.h and readiness.h have the rules. They find only failures;
 // success.h looks for the evidence that a pass needs.
-// See: "Inconclusive results" in docs/try/debugging.md
+// See: docs/try/requirements.md#inconclusive-results
 
 #ifndef TRY_ORACLES_REFERENCE_HEALTH_H_
 #define TRY_ORACLES_REFERENCE_HEALTH_H_

@@ -1,6 +1,6 @@
 // Finds the signs of failure in the objects of a run: a condition that denies success, a Pod that
 // cannot start, or an unmet expectation. Their absence proves nothing; see success.h.
-// See: "Inconclusive results" in docs/try/debugging.md
+// See: docs/try/requirements.md#inconclusive-results
 
 #ifndef TRY_ORACLES_REFERENCE_READINESS_H_
 #define TRY_ORACLES_REFERENCE_READINESS_H_

@@ -4,7 +4,7 @@
 // A *sample* is a custom resource that the user gives. If there is none, the given built-in objects
 // that the controller touches are the samples. Each generation of each sample needs evidence: a
 // true and current condition that no failed Pod or Job belies (readiness.h), or an expectation or
-// `verify` that fails without the controller. See: "Evidence of success" in docs/try/debugging.md
+// `verify` that fails without the controller. See: docs/try/requirements.md#evidence-of-success
 
 #ifndef TRY_ORACLES_REFERENCE_SUCCESS_H_
 #define TRY_ORACLES_REFERENCE_SUCCESS_H_

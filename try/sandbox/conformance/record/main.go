@@ -1,5 +1,6 @@
 // Command record sends random writes for a custom resource to a real API server and prints the
-// results for tools/testing/api_recording. See docs/internals/api-server.md for the format.
+// results for tools/testing/api_recording. For the format, see
+// docs/internals/design.md#conformance-tests.
 package main
 
 import (

@@ -4726,7 +4726,7 @@ type Ended struct {
 	// Whether any snapshot of the run has an OwnPod with files.
 	HasPodFiles bool `protobuf:"varint,25,opt,name=has_pod_files,json=hasPodFiles,proto3" json:"has_pod_files,omitempty"`
 	// With images, the horizon after which a cluster that looks finished has converged, if that is
-	// shorter than the campaign's. See docs/internals/pods.md.
+	// shorter than the campaign's. See docs/internals/try.md#pods.
 	HorizonMs int64 `protobuf:"varint,22,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
 	// Whether real time has decided the course of the run: a thread was stopped in a computation, or
 	// the run has timed out after a spin.

@@ -2,7 +2,7 @@
 //
 // The program reads and watches freely, but each of its writes is held until the package builtin performs
 // it. The real controllers therefore act at the same points of a run as the imitated controllers, and wait
-// for a restarting controller under test as those do. See docs/internals/proxy.md.
+// for a restarting controller under test as those do. See docs/internals/try.md#the-proxy.
 package manager
 
 import (

@@ -4,7 +4,7 @@
 // random choices are replaced with values that derive from a seed, and its calls to webhooks take
 // turns with the controller. A response is then a function of the request and the stored state, so
 // repeated requests need not reach the server. A sample of them does, as a check. See
-// docs/internals/lockstep.md.
+// docs/internals/try.md#lockstep.
 package upstream
 
 import (

@@ -3,7 +3,7 @@
 // controller on loopback, with a certificate that the sandbox provides. The package also runs the
 // controller during set-up, if the initial objects need its webhooks.
 //
-// See docs/internals/control-plane.md.
+// See docs/internals/try.md#the-control-plane.
 package webhooks
 
 import (

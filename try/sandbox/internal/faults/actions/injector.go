@@ -11,7 +11,7 @@ import (
 )
 
 // Injector injects at most one fault, and its background. The run calls its methods at fixed points of the loop; see
-// docs/internals/run-loop.md. It implements proxy.Interceptor.
+// docs/internals/try.md#the-run-loop. It implements proxy.Interceptor.
 type Injector struct {
 	run        *Run
 	fault      *protocol.Fault

@@ -7,7 +7,7 @@ import (
 )
 
 // pausedLeader pauses the leader before its first change, until a second process has taken its lock. See
-// docs/internals/proxy.md.
+// docs/internals/try.md#the-proxy.
 type pausedLeader struct {
 	base
 	pause *leadership.Pause

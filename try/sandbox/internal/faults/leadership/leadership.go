@@ -4,7 +4,7 @@
 //
 // Most leaders, including client-go's, simply renew after a jump that overruns the lease, provided
 // that no other process acts first. A leader that gives up instead has its run repeated with jumps
-// that are shorter than the lease. See docs/internals/run-loop.md.
+// that are shorter than the lease. See docs/internals/try.md#the-run-loop.
 package leadership
 
 import (

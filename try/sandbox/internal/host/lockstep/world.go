@@ -3,7 +3,7 @@
 // is idle exactly when no program can run and no task is ready.
 //
 // The sandbox serves connections with tasks, which are coroutines. All its logic thus runs in one
-// thread of control and needs no locks. See docs/internals/lockstep.md.
+// thread of control and needs no locks. See docs/internals/try.md#lockstep.
 package lockstep
 
 import (

@@ -2,7 +2,7 @@
 // the dependency and the clients of a workload. It makes no API request. The package controllers decides when an
 // application's Pod starts, and writes the Pod's Report. The package replicas decides when the controller starts.
 //
-// Each Pod, container and probe is a task of a lockstep.World. See docs/internals/pods.md, and
+// Each Pod, container and probe is a task of a lockstep.World. See docs/internals/try.md#pods, and
 // https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/.
 package kubelet
 

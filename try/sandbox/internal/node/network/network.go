@@ -2,7 +2,7 @@
 // run in the sandbox's network namespace or in a second one. That gives a second replica its own ports, or
 // lets the sandbox intercept the controller's traffic to the external dependency.
 //
-// See docs/internals/pods.md.
+// See docs/internals/try.md#pods.
 package network
 
 import (

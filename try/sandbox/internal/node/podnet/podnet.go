@@ -5,7 +5,7 @@
 // Other addresses of the cluster lead to the sandbox's namespace, and all others refuse connections.
 //
 // A packet must arrive within the call that sends it, because no real timer may decide anything. So there is
-// no ARP, and TCP neither delays acknowledgments nor starts slowly. See docs/internals/pods.md.
+// no ARP, and TCP neither delays acknowledgments nor starts slowly. See docs/internals/try.md#pods.
 package podnet
 
 import (

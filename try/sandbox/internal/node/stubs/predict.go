@@ -15,7 +15,7 @@ import (
 // While all traffic since the server's start equals that of the reference runs, the result of a commit is therefore
 // predicted. Only the server's clock and random numbers can make that wrong, so a real dump must confirm it.
 //
-// See: "External state" in docs/internals/run-loop.md.
+// See: docs/internals/try.md#external-state.
 
 // KnownCommits has the beginning of a run's traffic with PostgreSQL. The keys are those of keyOf.
 type KnownCommits struct {

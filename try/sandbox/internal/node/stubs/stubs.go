@@ -2,7 +2,7 @@
 // external dependency, the application, and commands in Pods. It saves and restores their state
 // as the external state of a snapshot, and reports its changes during a run.
 //
-// See docs/internals/pods.md.
+// See docs/internals/try.md#pods.
 package stubs
 
 import (

@@ -1,6 +1,6 @@
 // Package convergence decides how far to advance the virtual clock and when a system has converged:
 // when nothing has changed for a horizon, apart from changes that recur indefinitely. It has no
-// clock of its own and is not safe for concurrent use. See docs/internals/run-loop.md.
+// clock of its own and is not safe for concurrent use. See docs/internals/try.md#the-run-loop.
 package convergence
 
 import (

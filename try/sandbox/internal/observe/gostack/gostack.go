@@ -4,7 +4,7 @@
 // net/http sends an HTTP/1.1 request from another goroutine, but the caller waits for the response in
 // persistConn.roundTrip. The package finds that goroutine by the request, and follows its frame pointers.
 //
-// See: https://go.dev/src/cmd/compile/abi-internal, and docs/internals/proxy.md#call-stacks
+// See: https://go.dev/src/cmd/compile/abi-internal, and docs/internals/try.md#call-stacks
 package gostack
 
 import (

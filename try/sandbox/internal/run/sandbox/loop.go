@@ -16,7 +16,7 @@ const realJump = 100 * time.Millisecond
 // jumpDuringFault is the longest jump while a fault is in progress, as when a leader is losing its lock.
 const jumpDuringFault = time.Second
 
-// loop drives the run until it is over. See docs/internals/run-loop.md.
+// loop drives the run until it is over. See docs/internals/try.md#the-run-loop.
 func (r *run) loop() {
 	for r.settle() {
 		if r.probe != nil && r.probe.Update() {

@@ -10,7 +10,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// These methods follow the controller's own Pods across restarts. See "The controller" in docs/internals/pods.md.
+// These methods follow the controller's own Pods across restarts. See docs/internals/try.md#pods.
 
 // enterOwnPods gives the controller the Pods of a restored state, or their successors.
 func (s *sandbox) enterOwnPods(state *protocol.Snapshot, replacesPod bool) error {

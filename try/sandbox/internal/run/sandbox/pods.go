@@ -18,7 +18,8 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// These methods connect a run to the Pods whose containers are programs. See docs/internals/pods.md.
+// These methods connect a run to the Pods whose containers are programs.
+// See docs/internals/try.md#pods.
 
 func (s *sandbox) hasImages() bool { return len(s.kubelet.Images) > 0 }
 

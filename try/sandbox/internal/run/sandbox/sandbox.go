@@ -3,7 +3,7 @@
 // controller, and applies each workload step once the system has converged.
 //
 // The package only connects others, which own the state, and decides in which order they act. See
-// docs/internals/run-loop.md.
+// docs/internals/try.md#the-run-loop.
 package sandbox
 
 import (

@@ -1,7 +1,7 @@
 // Package workload makes the user's requests, as kubectl would: it defines the CRDs, creates the initial
 // objects, and applies the workload's steps during a run. Nothing here is safe for concurrent use.
 //
-// See docs/internals/run-loop.md.
+// See docs/internals/try.md#the-run-loop.
 package workload
 
 import (
