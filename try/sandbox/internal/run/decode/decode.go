@@ -46,10 +46,17 @@ func File(path string) ([]Document, error) {
 	return Stream(file), nil
 }
 
-// Stream returns the documents of a text in UTF-8, or in UTF-16 with a byte order mark. If the text
-// cannot be split, or exceeds a limit, the last document has that error.
+const separatorRule = "put --- alone on a line between documents, and end lines with LF or CRLF"
+
+// AsUTF8 converts a text that is in UTF-8, or in UTF-16 with a byte order mark.
+func AsUTF8(input io.Reader) io.Reader {
+	return transform.NewReader(input, unicode.BOMOverride(unicode.UTF8.NewDecoder()))
+}
+
+// Stream returns the documents of a text; see AsUTF8. If the text cannot be split, or exceeds a limit,
+// the last document has that error.
 func Stream(input io.Reader) (all []Document) {
-	text, err := io.ReadAll(transform.NewReader(io.LimitReader(input, fileBytesMax+1), unicode.BOMOverride(unicode.UTF8.NewDecoder())))
+	text, err := io.ReadAll(AsUTF8(io.LimitReader(input, fileBytesMax+1)))
 	if err != nil {
 		return []Document{{Line: 1, Err: &Error{1, err.Error()}}}
 	}
@@ -61,11 +68,11 @@ func Stream(input io.Reader) (all []Document) {
 		part, err := reader.Read()
 		if errors.Is(err, io.EOF) {
 			return all
-		} else if err != nil {
-			return append(all, Document{Line: line, Err: &Error{line, "invalid YAML: " + err.Error()}})
+		} else if err != nil { // its message quotes the line, which may be the whole file
+			return append(all, Document{Line: line, Err: &Error{line, "invalid YAML: text follows a separator; " + separatorRule}})
 		}
 		d := Document{Line: line, Text: string(part)}
-		size := expandedSize(part)
+		size, hasRest := survey(part)
 		switch total += size; {
 		case size > documentBytesMax:
 			d.Err = &Error{line, largeDocument}
@@ -75,6 +82,9 @@ func Stream(input io.Reader) (all []Document) {
 			return append(all, d)
 		}
 		d.Values, d.Err = valuesIn(part, line)
+		if isStream := len(d.Values) > 1; hasRest && !isStream && d.Err == nil {
+			d.Values, d.Err = nil, &Error{line, "kubectl would ignore the text after the document that starts here; " + separatorRule}
+		}
 		all = append(all, d)
 		line += bytes.Count(part, []byte("\n")) + 1 // the reader has dropped the separator
 	}

@@ -3,6 +3,8 @@ package decode
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"io"
 
 	yaml "go.yaml.in/yaml/v3"
 )
@@ -23,14 +25,27 @@ func (e *Error) IsLimit() bool {
 	return e.Message == largeFile || e.Message == largeDocument || e.Message == deepDocument
 }
 
-// expandedSize returns the bytes that a document would have without aliases. It expands none, and
-// stops counting soon after documentBytesMax.
-func expandedSize(text []byte) int {
+// survey returns the bytes that a part of a file would have without aliases, and whether anything
+// follows its first YAML document. kubectl splits a file at lines of ---, and decodes only the first
+// document of each part. For YAML, a document also ends at "...", after its braces, at a smaller
+// indentation, and at a --- that follows another line end than LF.
+func survey(part []byte) (size int, hasRest bool) {
+	decoder := yaml.NewDecoder(bytes.NewReader(part))
 	var root yaml.Node
-	mayHaveAlias := bytes.ContainsRune(text, '&') && bytes.ContainsRune(text, '*')
-	if len(text) > documentBytesMax || !mayHaveAlias || yaml.Unmarshal(text, &root) != nil {
-		return len(text)
+	if len(part) > documentBytesMax || decoder.Decode(&root) != nil {
+		return len(part), false
 	}
+	size = max(len(part), expandedSize(&root))
+	for {
+		var next yaml.Node
+		if err := decoder.Decode(&next); err != nil || next.Content[0].ShortTag() != "!!null" {
+			return size, !errors.Is(err, io.EOF)
+		}
+	}
+}
+
+// expandedSize expands no alias, and stops counting soon after documentBytesMax.
+func expandedSize(root *yaml.Node) int {
 	anchors := map[*yaml.Node]int{}
 	var sizeOf func(*yaml.Node) int
 	sizeOf = func(node *yaml.Node) int {
@@ -46,7 +61,7 @@ func expandedSize(text []byte) int {
 		}
 		return size
 	}
-	return max(len(text), sizeOf(&root))
+	return sizeOf(root)
 }
 
 // isTooDeep reports whether a valid value has more than depthMax levels of objects and lists.
