@@ -74,6 +74,18 @@ TEST(ReplayTest, ReproducesEveryExploredPath) {
   }
 }
 
+TEST(ReplayTest, ResumesAndChecksOnlyTheSelectedStates) {
+  DrawnGraph graph = Draw();
+  const auto begun = Replay(graph, Recorded(), {.entries_max = 1});
+  const auto resumed = Resume(graph, begun, Recorded(), {});
+  EXPECT_EQ(resumed.path(), Replay(graph, Recorded()).path());
+  EXPECT_TRUE(resumed.Breaks(0));
+  const auto unchecked =
+      Resume(graph, begun, Recorded(), {.checks_state = [](Key128) { return false; }});
+  EXPECT_FALSE(unchecked.Breaks(0));
+  EXPECT_TRUE(unchecked.Breaks(1));
+}
+
 TEST(ReplayTest, IgnoresEventsAfterTheCrashPoint) {
   DrawnGraph graph = Draw();
   const auto replayed = Replay(graph, Recorded());
