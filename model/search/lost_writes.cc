@@ -33,16 +33,25 @@ constexpr int64_t kShortDelayMs = 1000;
 // Long enough to change a name or a duration that is given in minutes.
 constexpr int64_t kLongDelayMs = 60'000;
 
-// Lists the crash points of a pass, and takes none.
-class OrdinalsOfStops final : public engine::CrashSink<sim::World> {
+// Keeps the state at each crash point of a pass, which goes on.
+class StatesAtStops final : public engine::CrashSink<sim::World> {
  public:
   bool Take(const engine::CrashOffer<sim::World>& offer) override {
-    ordinals.push_back(offer.ordinal);
+    by_ordinal.emplace_back(offer.ordinal, offer.make());
     return false;
   }
 
-  std::vector<uint32_t> ordinals;
+  std::vector<std::pair<uint32_t, sim::World>> by_ordinal;
 };
+
+base::Hash128 DigestOfFacts(const std::set<StoredFact>& facts) {
+  base::Hasher digest;
+  for (const auto& [kind, place, value, other] : facts) {
+    digest.Int(static_cast<uint64_t>(kind)).Text(place.object).Text(place.path).Text(value);
+    digest.Text(other.object).Text(other.path);
+  }
+  return digest.Finish();
+}
 
 Move WithoutLastFault(Move move) {
   if (std::exchange(move.crash_point, 0) == 0) move.picks.pop_back();
@@ -197,6 +206,7 @@ struct LostWrites::End {
   sim::World state;
   base::Hash128 outcome;
   std::set<StoredFact> facts;
+  base::Hash128 digest_of_facts = DigestOfFacts(facts);
   std::optional<Course> after_a_refresh = {};
   std::optional<Course> after_help = {};  // In the first order. It has no end if nobody helps.
 };
@@ -204,29 +214,6 @@ struct LostWrites::End {
 LostWrites::LostWrites(const OperatorSystem& system)
     : system_(system.Endless().ForWalks()), runner_(system.runner()) {}
 LostWrites::~LostWrites() = default;
-
-// The stops after a failed request follow that request.
-std::vector<Move> LostWrites::FaultsOf(const sim::World& state,
-                                       const OperatorSystem::Step& pass) const {
-  std::vector<Move> moves;
-  // Adds the pass with these picks and each stop that follows them. Returns its choice points.
-  const auto add = [&](const engine::Picks& picks) {
-    engine::FindingList ignored;
-    OrdinalsOfStops stops;
-    engine::StepRun<sim::World> run(ignored, stops);
-    run.Start({.picks = picks, .fresh_from = picks.empty() ? 0 : picks.back().point + 1});
-    if (const bool pauses = !runner_.Record(state, pass.id, &run).result; !pauses) {
-      if (!picks.empty()) moves.push_back({.step = pass, .picks = picks});
-      for (const uint32_t ordinal : stops.ordinals) moves.push_back({pass, picks, ordinal});
-    }
-    return run.points();
-  };
-  const std::vector<engine::Run::Point> points = add({});
-  for (uint32_t point = 0; point < points.size(); ++point) {
-    for (uint32_t option = 1; option < points[point].options; ++option) add({{point, option}});
-  }
-  return moves;
-}
 
 LostWrites::TakenPass LostWrites::TakePass(const sim::World& state, const Move& move) const {
   engine::FindingList ignored;
@@ -404,7 +391,7 @@ std::set<FactPlace> LostWrites::PlacesExplainedByDelay(const Trial& trial, const
     state.now_ms += delay_ms;
     return RestLike(rest, RestsOf(std::move(state), /*order=*/0, [](const PassRecord&) {}));
   };
-  const Course faulted = follow(trial.faulted.next, 0);
+  const Course faulted = follow(trial.faulted_next, 0);
   std::set<FactPlace> places;
   for (const sim::World* state : {&trial.start, &trial.reference.next}) {
     const Course prompt = follow(*state, 0);
@@ -448,39 +435,59 @@ std::optional<engine::Event> LostWrites::WriteOf(const TakenPass& reference,
 }
 
 EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
-  return Compare(state, move, TakePass(state, WithoutLastFault(move)));
+  const TakenPass reference = TakePass(state, WithoutLastFault(move));
+  const TakenPass faulted = TakePass(state, move);
+  return Compare({state, reference, faulted.record, faulted.next, /*stops=*/move.crash_point != 0});
 }
 
 void LostWrites::CompareEachFault(
     const sim::World& state, const OperatorSystem::Step& pass,
     absl::FunctionRef<bool(const Move&, const EndComparison&)> visit) {
-  const TakenPass plain = TakePass(state, {.step = pass});
-  std::optional<TakenPass> failed;  // With the failed request that the next stops follow.
-  for (const Move& move : FaultsOf(state, pass)) {
-    const bool is_second_fault = !move.picks.empty() && move.crash_point != 0;
-    if (!is_second_fault) failed.reset();
-    if (is_second_fault && !failed) failed = TakePass(state, WithoutLastFault(move));
-    if (!visit(move, Compare(state, move, failed ? *failed : plain))) return;
+  std::optional<TakenPass> plain;
+  std::vector<engine::Picks> planned(1);  // First no failed request, and then each one.
+  for (size_t at = 0; at < planned.size(); ++at) {
+    const engine::Picks picks = planned[at];
+    engine::FindingList ignored;
+    StatesAtStops stops;  // Those after the failed request.
+    engine::StepRun<sim::World> run(ignored, stops);
+    run.Start({.picks = picks, .fresh_from = picks.empty() ? 0 : picks.back().point + 1});
+    PassRecord record = runner_.Record(state, pass.id, &run);
+    if (const bool pauses = !record.result; pauses && plain) continue;
+    sim::World next = runner_.NextState(record);
+    const TakenPass taken = {std::move(record), std::move(next)};
+    if (plain) {
+      if (!visit({pass, picks}, Compare({state, *plain, taken.record, taken.next}))) return;
+    } else {
+      plain = taken;
+      for (uint32_t point = 0; point < run.points().size(); ++point) {
+        for (uint32_t option = 1; option < run.points()[point].options; ++option)
+          planned.push_back({{point, option}});
+      }
+    }
+    if (!taken.record.result) continue;
+    for (auto& [ordinal, stopped] : stops.by_ordinal) {
+      const EndComparison comparison =
+          Compare({state, taken, taken.record, std::move(stopped), /*stops=*/true});
+      if (!visit({pass, picks, ordinal}, comparison)) return;
+    }
   }
 }
 
-EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
-                                  const TakenPass& reference) {
+EndComparison LostWrites::Compare(Trial trial) {
   using enum EndComparison::Kind;
-  TakenPass faulted = TakePass(state, move);
-  const Trial trial = {state, reference, faulted, /*stops=*/move.crash_point != 0};
+  const TakenPass& reference = trial.reference;
   // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
   // writes.
-  const bool is_paused = !reference.record.result || (!faulted.record.result && !trial.stops);
+  const bool is_paused = !reference.record.result || (!trial.faulted.result && !trial.stops);
   // The manager rightly reports a request that keeps failing, and may give it up.
   const bool keeps_failing =
-      faulted.next.truth.rejections.size() > reference.next.truth.rejections.size();
+      trial.faulted_next.truth.rejections.size() > reference.next.truth.rejections.size();
   EndComparison comparison = {kNotComparable};
-  if (!is_paused && !faulted.record.trace.resumed && !keeps_failing) {
+  if (!is_paused && !trial.faulted.trace.resumed && !keeps_failing) {
     comparison = CompareRuns(trial);
     // An object that is named by the clock is created again only if the restart takes time.
-    if (comparison.kind != kLost && trial.stops && HasNewObject(state, faulted.next)) {
-      faulted.next.now_ms += kLongDelayMs;
+    if (comparison.kind != kLost && trial.stops && HasNewObject(trial.start, trial.faulted_next)) {
+      trial.faulted_next.now_ms += kLongDelayMs;
       if (EndComparison slow = CompareRuns(trial); slow.kind == kLost) comparison = std::move(slow);
     }
   }
@@ -493,7 +500,7 @@ EndComparison LostWrites::CompareRuns(const Trial& trial) {
   using enum EndComparison::Kind;
   const std::vector<Course> plain_rests = RestsOf(trial.reference.next, /*order=*/0);
   EndComparison result = {kNotComparable};
-  for (const Course& rest : RestsOf(trial.faulted.next, /*order=*/0)) {
+  for (const Course& rest : RestsOf(trial.faulted_next, /*order=*/0)) {
     EndComparison at_rest = CompareRests(trial, rest, RestLike(rest, plain_rests));
     if (at_rest.kind == kLost) return at_rest;
     if (at_rest.kind == kSame) result = {kSame};
@@ -505,9 +512,9 @@ EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted
                                        const Course& plain) {
   using enum EndComparison::Kind;
   if (plain.end == nullptr) return {kNotComparable};
-  if (faulted.end == plain.end || faulted.end->facts == plain.end->facts) return {kSame};
+  if (faulted.end->digest_of_facts == plain.end->digest_of_facts) return {kSame};
 
-  const PassRecord& record = trial.faulted.record;
+  const PassRecord& record = trial.faulted;
   const Course refreshed = AfterARefresh(faulted);
   // Other steps may come before the pass, unless the reference needs its failed request.
   const sim::World& start =
@@ -518,6 +525,7 @@ EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted
     const Course rest = order == 0 ? plain : RestLike(faulted, RestsInOrder(start, order));
     const Course reference = RestLike(refreshed, {AfterARefresh(rest)});
     if (reference.end == nullptr) continue;
+    if (reference.end->digest_of_facts == refreshed.end->digest_of_facts) return {kSame};
     references.push_back(&reference.end->facts);
     differences = DifferencesOf(refreshed.end->facts, references);
     if (differences.empty()) return {kSame};

@@ -75,15 +75,15 @@ class LostWrites {
   struct Trial {
     const sim::World& start;
     const TakenPass& reference;
-    const TakenPass& faulted;
+    const PassRecord& faulted;  // It may go on after a stop.
+    sim::World faulted_next;
     bool stops = false;
   };
   enum class Until { kRest, kNextApply };
   using OnPass = std::function<void(const PassRecord&)>;
 
-  std::vector<Move> FaultsOf(const sim::World& state, const OperatorSystem::Step& pass) const;
   TakenPass TakePass(const sim::World& state, const Move& move) const;
-  EndComparison Compare(const sim::World& state, const Move& move, const TakenPass& reference);
+  EndComparison Compare(Trial trial);
   EndComparison CompareRuns(const Trial& trial);
   EndComparison CompareRests(const Trial& trial, const Course& faulted, const Course& plain);
   QuietSteps QuietStepsIn(const sim::World& state);
