@@ -1,4 +1,4 @@
-"""Tests benchmark_try.py with a fake `stopgap try`."""
+"""Tests benchmark_try.py with a fake `stopgap`."""
 
 import pathlib
 import re
@@ -50,6 +50,43 @@ def test_fails_if_the_verdicts_differ():
 
 def test_rejects_an_inconclusive_campaign():
     assert "no verdict (exit code 3)" in benchmark("3:1").stderr
+
+
+def checkout(directory, script):
+    """Returns the path of a fake `stopgap`, which runs the shell `script` in its own directory."""
+    (directory / "lifecycle/migration").mkdir(parents=True)
+    (directory / "lifecycle/migration/settle.cc").write_text("original\n")
+    (directory / "stopgap").write_text(f"#!/bin/sh\ncd {directory}; {script}\n")
+    (directory / "stopgap").chmod(0o755)
+    return directory / "stopgap"
+
+
+def rows(*arguments):
+    return subprocess.run([benchmark_try.__file__, *arguments], text=True, check=False,
+                          capture_output=True)
+
+
+def test_prints_a_row_with_ratios_for_each_input(directory):
+    new, old = (checkout(directory / name, 'echo "$*" >>calls') for name in ("new", "old"))
+    run = rows("--only=walks", "--baseline", old, new)
+    assert run.returncode == 0, run.stderr
+    assert re.findall(r"^walks +(\w+)(?: +[-\d.]+){6}$", run.stdout, re.M) == ["small", "large"]
+    calls = ["gate --swarm 100", "gate --swarm 100", "gate --swarm 5000"]
+    for stopgap in (new, old):
+        assert (stopgap.parent / "calls").read_text().splitlines() == calls
+
+
+def test_a_command_that_fails_gets_no_figures_and_its_edit_is_undone(directory):
+    stopgap = checkout(directory, "cat lifecycle/migration/settle.cc; exit 2")
+    run = rows("--only=edit*", "--size=small", stopgap)
+    assert (run.returncode, run.stdout.split()[-1]) == (1, "failed")
+    assert re.search(r"original\nasm\(.*\n.* exits with 2 instead of 0", run.stderr)
+    assert (directory / "lifecycle/migration/settle.cc").read_text() == "original\n"
+
+
+def test_an_unknown_row_is_bad_input():
+    run = rows("--only=nothing")
+    assert (run.returncode, "walks; table" in run.stderr) == (2, True)
 
 
 def test_memory_includes_descendants():
