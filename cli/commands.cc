@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/capacity.h"
 #include "base/check.h"
 #include "base/command.h"
 #include "base/files.h"
@@ -165,6 +166,9 @@ void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed
   auto& options = command.Bind<reports::MergeOptions>(parsed);
   command.AddArguments("FILE", options.files,
                        "Output of gate or try with `--shard K/N --json FILE`");
+  command.AddNumber("--parallel", options.parallel, 1, base::kWorkersMax,
+                    "Number of worker processes, with which the gate searches for a harm after a "
+                    "failure (default: one per available core)");
   AddOutputs(command, options.outputs, options.schedule_dir);
 }
 

@@ -37,6 +37,9 @@ namespace {
 
 constexpr absl::Duration kShowEvery = absl::Seconds(1);
 
+// After an interruption, a worker that has found a violation gets this long to describe it.
+constexpr absl::Duration kTimeToReport = absl::Seconds(20);
+
 constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
 reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std::string& why) {
@@ -49,24 +52,27 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
   return report;
 }
 
-// Prints the scenario's gravest violation, unless one of that level is in `announced`. One bug
-// breaks many properties, and the report names them.
-void AnnounceViolations(const reports::ScenarioReport& report, std::set<model::Level>& announced) {
-  if (report.violations().empty()) return;
-  const auto rank = [](const reports::ViolationReport& violation) {
-    const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(violation.property()));
-    return std::pair(info.level, info.risk);
-  };
-  const reports::ViolationReport& gravest = *absl::c_min_element(
-      report.violations(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
-  if (!announced.insert(rank(gravest).first).second) return;
-  std::fprintf(stderr, "stopgap: %s violates %s\n", report.scenario().c_str(),
-               gravest.property().c_str());
+// Prints that `scenario` violates `property`, unless any scenario has done so before.
+void Announce(const ExploreRequest& request, const std::string& scenario,
+              model::Property property) {
+  if (request.quiet || !request.announced->Set(static_cast<size_t>(property))) return;
+  ShowProgress(request, "");
+  base::Warn(absl::StrCat(scenario, " violates ", model::InfoOf(property).name));
 }
 
+// What the workers of one ExploreAll() share with their parent.
+struct Crew {
+  explicit Crew(size_t scenarios) : has_violation(scenarios) {}
+
+  const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
+  SharedFlags has_violation;  // By the index in the request. Set while the search is running.
+  SharedFlags must_stop{1};
+};
+
 // Runs in the child: explores and returns the report's bytes.
-std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenario& scenario,
-                       Position position, const std::shared_ptr<model::Caches>& caches) {
+std::string ExploreOne(const ExploreRequest& request, size_t index, Position position, Crew& crew) {
+  const model::LoadedScenario& scenario = request.scenarios[index];
+  if (crew.must_stop.IsSet(0)) return Failed(scenario, kNotExplored).SerializeAsString();
   if (absl::Now() >= request.deadline)
     return Failed(scenario, reports::kNotStartedInTime).SerializeAsString();
   model::CheckOptions options = request.options;
@@ -77,9 +83,13 @@ std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenari
       shown = now;
       ShowProgress(request, Progress(scenario.name, position, statistics));
     }
-    return now < request.deadline;
+    return now < request.deadline && !crew.must_stop.IsSet(0);
   };
-  options.caches = caches;
+  options.on_violation = [&](model::Property property) {
+    crew.has_violation.Set(index);
+    Announce(request, scenario.name, property);
+  };
+  options.caches = crew.caches;
   model::TableObservations observations;
   const absl::StatusOr<model::CheckResult> result =
       request.observe_table ? model::CheckAndObserve(scenario, options, observations)
@@ -87,6 +97,11 @@ std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenari
   reports::ScenarioReport report = result.ok()
                                        ? reports::Summarize(*result)
                                        : Failed(scenario, std::string(result.status().message()));
+  if (result.ok()) {
+    for (const model::Violation& violation : result->violations)
+      options.on_violation(violation.property);
+    report.set_work(SizeOf(*result));
+  }
   report.set_table_observations(observations.SerializeAsString());
   return report.SerializeAsString();
 }
@@ -168,9 +183,9 @@ std::string Progress(const std::string& scenario, Position position,
 }
 
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
-  model::PrepareTypes();                                              // Once, before forking.
-  const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
+  model::PrepareTypes();  // Once, before forking.
   const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
+  Crew crew(scenarios.size());
   const std::vector<size_t> by_size =
       BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst : SizeOrder::kLargestFirst);
   std::vector<size_t> by_start = by_size;
@@ -180,23 +195,20 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   std::vector<Task> tasks;
   for (const size_t index : by_start) {
     const Position position = {.number = tasks.size() + 1, .count = scenarios.size()};
-    tasks.push_back(
-        [&, index, position] { return ExploreOne(request, scenarios[index], position, caches); });
+    tasks.push_back([&, index, position] { return ExploreOne(request, index, position, crew); });
   }
 
   // Reports are accepted in the order of size, which depends on neither timing nor earlier runs.
   std::map<size_t, reports::ScenarioReport> waiting, accepted;
-  std::set<model::Level> announced;
   bool stopped = false;
   const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
-    // A signal to the process group also ends the workers.
-    if (request.IsInterrupted()) return false;
+    if (request.IsInterrupted() && !(bytes && crew.has_violation.IsSet(by_start[task])))
+      return true;
     reports::ScenarioReport& report = waiting[by_start[task]];
     if (!bytes || !report.ParseFromString(*bytes)) {
       report = Failed(scenarios[by_start[task]], "the worker process exited unexpectedly");
     }
     ShowProgress(request, "");
-    if (!request.quiet) AnnounceViolations(report, announced);
     while (!stopped && !waiting.empty() && waiting.contains(by_size[accepted.size()])) {
       reports::ScenarioReport& next =
           accepted.insert(waiting.extract(by_size[accepted.size()])).position->second;
@@ -205,10 +217,16 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
     }
     return !stopped;
   };
-  ProgressLog log(tasks.size(), "scenarios", absl::Now());
+  const auto awaits_a_violation = [&](size_t index) {
+    return crew.has_violation.IsSet(index) && !waiting.contains(index) && !accepted.contains(index);
+  };
+  ProgressLog log(tasks.size(), request.units, absl::Now());
+  absl::Time killed_at = absl::InfiniteFuture();
   const auto keep_going = [&] {
     if (!request.quiet) log.Print(waiting.size() + accepted.size());
-    return !request.IsInterrupted();
+    if (!request.IsInterrupted()) return true;
+    if (crew.must_stop.Set(0)) killed_at = absl::Now() + kTimeToReport;
+    return absl::Now() < killed_at && absl::c_any_of(by_start, awaits_a_violation);
   };
   RunTasks(tasks, request.parallel, take, keep_going, kWorkerBytes);
   ShowProgress(request, "");

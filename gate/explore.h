@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "gate/shared_flags.h"
 #include "model/scenarios/scenario.h"
 #include "model/search/replay.h"
 #include "reports/report.pb.h"
@@ -23,7 +25,7 @@ namespace gate {
 struct ExploreRequest {
   std::vector<model::LoadedScenario> scenarios;
   model::CheckOptions options;
-  int parallel = 2;
+  int parallel = 1;
   absl::Time deadline = absl::InfiniteFuture();             // For all work together.
   bool quiet = false;                                       // No progress on standard error.
   const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
@@ -33,13 +35,14 @@ struct ExploreRequest {
   std::function<void(reports::ScenarioReport&)> on_report;
   // Called after `on_report`. Returns true to omit all larger scenarios.
   std::function<bool(const reports::ScenarioReport&)> stops_after;
-  bool observe_table = false;  // Fill ScenarioReport::table_observations.
+  // By model::Property: those whose violation standard error has had. Copies share them.
+  std::shared_ptr<SharedFlags> announced =
+      std::make_shared<SharedFlags>(model::Properties().size());
+  std::string units = "scenarios";  // In the log of the progress.
+  bool observe_table = false;       // Fill ScenarioReport::table_observations.
 
   bool IsInterrupted() const { return interrupted != nullptr && *interrupted != 0; }
 };
-
-// A worker keeps its caches for its next task until it has used this much memory.
-inline constexpr size_t kWorkerBytes = size_t{640} << 20;
 
 // Replaces the progress line, which only a terminal shows. An empty `text` erases it.
 void ShowProgress(const ExploreRequest& request, const std::string& text);
@@ -56,7 +59,8 @@ std::string Progress(const std::string& scenario, Position position,
 
 // Explores the scenarios in worker processes, and returns the reports in the order of the request.
 // Starts with the largest scenario, or with the smallest if the request has `stops_after`. A
-// scenario that crashed, was cancelled or did not start before the deadline has `error` set.
+// scenario that crashed, was cancelled or did not start before the deadline has `error` set. One
+// that is cancelled after a violation keeps its result so far.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 
 // Returns the names of the scenarios whose schedules were last saved in `schedule_dir`.

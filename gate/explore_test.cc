@@ -89,7 +89,7 @@ TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   for (const auto& [name, passes] : {std::pair{"a", 100}, {"b", 20}, {"removed", 1}}) {
     reports::ScenarioReport& scenario = *report.add_scenarios();
     scenario.set_scenario(name);
-    scenario.set_passes(passes);
+    scenario.set_work(passes);
   }
   ASSERT_TRUE(base::WriteFile(OrderPath(), OrderText(report)).ok());
   EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{2, 1, 0}));
@@ -101,6 +101,8 @@ TEST(ExploringTest, ShardsGetEqualSumsOfSizes) {
   EXPECT_EQ(ShardsOf(*ScenariosNamed({}), 2), (std::vector<uint32_t>{1, 2, 1, 2, 1}));
   ASSERT_TRUE(base::WriteFile(OrderPath(), "a 10\nb 20\nc 100\nd 30\ne 40\n").ok());
   EXPECT_EQ(ShardsOf(*ScenariosNamed({}), 2), (std::vector<uint32_t>{2, 2, 1, 2, 2}));
+  EXPECT_EQ(ShardsOf(*ScenariosNamed({}), 2, /*size_in_last=*/80),
+            (std::vector<uint32_t>{1, 2, 1, 1, 2}));
 }
 
 TEST(ExploringTest, StartsWithTheLargestUnlessItMayStopEarly) {

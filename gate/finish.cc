@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/files.h"
+#include "base/interruption.h"
 #include "base/status_macros.h"
 #include "engine/schedule.h"
 #include "gate/documents.h"
@@ -18,6 +19,7 @@
 #include "gate/swarm.h"
 #include "gate/table.h"
 #include "gate/verdict.h"
+#include "gate/workers.h"
 #include "model/search/replay.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
@@ -68,6 +70,18 @@ void CheckFullRun(reports::GateReport& report) {
   for (std::string& property : reports::UnprovedProperties(SourceOf)) {
     report.add_vacuous(std::move(property));
   }
+}
+
+bool IsSearchComplete(const reports::GateReport& report) {
+  const auto is_cut_short = [&](const reports::ScenarioReport& scenario) {
+    const bool has_timed_out = scenario.covers() == reports::kTimedOut;  // Even after a violation.
+    return has_timed_out || reports::IsIncomplete(scenario, report);
+  };
+  return !report.interrupted() && absl::c_none_of(report.scenarios(), is_cut_short);
+}
+
+bool DerivesTheTable(const reports::Shard& shard) {
+  return shard.whole() && shard.number() == shard.count();
 }
 
 bool HasWalks(const reports::GateReport& report) {
@@ -136,14 +150,13 @@ absl::Status CheckHasEveryScenario(const reports::GateReport& report) {
 
 int FinishGate(const FinishOptions& options, reports::GateReport report) {
   reports::Total(report);
+  const bool needs_table = options.shard ? DerivesTheTable(*options.shard) : report.whole();
+  if (needs_table && IsSearchComplete(report) && !report.has_table_check())
+    PrepareTableCheck(options.parallel, options.keep_going, report);
   // A search that a limit has cut short cannot pass, and its gaps in coverage mean nothing.
-  for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    const bool has_timed_out = scenario.covers() == reports::kTimedOut;  // Even after a violation.
-    if (has_timed_out || reports::IsIncomplete(scenario, report)) report.set_whole(false);
-  }
-  if (report.whole()) CheckTable(options.parallel, options.keep_going, report);
-  if (report.interrupted()) report.set_whole(false);
+  if (!IsSearchComplete(report)) report.set_whole(false);
   if (report.whole()) {
+    CheckTable(report);
     CheckFullRun(report);
   } else {
     report.clear_vacuous();
@@ -151,11 +164,14 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   AddCoverage(report);
   AddChecksLeftOut(report);
   const int code = Conclude(report);
+  const std::string order_text = OrderText(report);
+  for (reports::ScenarioReport& scenario : *report.mutable_scenarios()) scenario.clear_work();
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
   if (options.shard) shard = report;
   for (reports::ScenarioReport& scenario : *report.mutable_scenarios())
     scenario.clear_table_observations();
+  report.clear_table_check();
   reports::GatherCauses(report);
   SaveSchedules(options.schedule_dir, report);
 
@@ -176,7 +192,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
       options.outputs.html.empty() ? reports::Result() : WithHtmlDetails(result);
   bool is_written = reports::WriteOutputs(options.outputs, result, &page);
   if (options.writes_order && report.whole()) {
-    const absl::Status order = base::WriteFile(OrderPath(), OrderText(report));
+    const absl::Status order = base::WriteFile(OrderPath(), order_text);
     if (!order.ok()) base::Warn(order.message());
     is_written &= order.ok();
   }
@@ -190,9 +206,16 @@ absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::
   if (!merged.filtered() && !merged.quick()) RETURN_IF_ERROR(AddMissingRegressions(merged));
   merged.clear_coverage();
   JoinSwarm(merged);
-  if (merged.leaves_walks_to_merge()) WalkToHarm({}, merged);
+  ExploreRequest request;
+  request.parallel = options.parallel.value_or(DefaultWorkers());
+  request.interrupted = base::InstallInterruptHandler();
+  if (merged.leaves_walks_to_merge()) WalkToHarm(request, merged);
   merged.clear_leaves_walks_to_merge();
-  return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
+  merged.set_interrupted(request.IsInterrupted());
+  return FinishGate({.schedule_dir = options.schedule_dir,
+                     .outputs = options.outputs,
+                     .parallel = request.parallel,
+                     .keep_going = [&] { return !request.IsInterrupted(); }},
                     std::move(merged));
 }
 

@@ -18,8 +18,8 @@ struct FinishOptions {
   reports::OutputFiles outputs;
   std::optional<reports::Shard> shard = {};
   bool verbose = false;
-  bool writes_order = false;       // Update scenarios/order.txt after a complete, full gate.
-  int parallel = kDefaultWorkers;  // For the scenarios of the table.
+  bool writes_order = false;  // Update scenarios/order.txt after a complete, full gate.
+  int parallel = 1;           // For the scenarios of the table.
   std::function<bool()> keep_going = nullptr;  // If set, returning false cancels them.
 };
 

@@ -89,7 +89,7 @@ bool FindsHarm(ExploreRequest request, const std::set<std::string>& names, uint6
   request.options.state_budget.reset();
   request.options.states_max = states_max;
   request.options.merge_checks_max = 0;
-  request.quiet = true;
+  request.units = "scenarios in the search for a harm";
   request.observe_table = false;
   request.on_report = nullptr;
   request.stops_after = [states = uint64_t{0}](const reports::ScenarioReport& scenario) mutable {

@@ -17,7 +17,8 @@ namespace gate {
 void SearchForHarm(const ExploreRequest& request, reports::GateReport& report);
 
 // Tries random walks, which combine faults and user actions that no scenario has together. They are
-// the first walks of `gate --swarm`. Ignores the scenarios of `request`.
+// the first walks of `gate --swarm`. Ignores the scenarios of `request`, so it is not for a
+// selection.
 void WalkToHarm(ExploreRequest request, reports::GateReport& report);
 
 }  // namespace gate

@@ -18,6 +18,7 @@
 #include "gate/order.h"
 #include "gate/regressions.h"
 #include "gate/swarm.h"
+#include "gate/workers.h"
 #include "model/catalog/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
@@ -53,7 +54,8 @@ bool ShardTakes(const reports::Shard& shard, size_t at) {
 
 // Records the selection in `shard`, and removes the scenarios of the other shards.
 void SelectShard(std::vector<model::LoadedScenario>& scenarios, reports::Shard& shard) {
-  const std::vector<uint32_t> shard_of = ShardsOf(scenarios, shard.count());
+  const std::vector<uint32_t> shard_of =
+      ShardsOf(scenarios, shard.count(), shard.whole() ? kSizeOfTheTable : 0);
   std::vector<model::LoadedScenario> selected;
   for (size_t at = 0; at < scenarios.size(); ++at) {
     reports::AddInput("scenario " + scenarios[at].name, scenarios[at].sha256, shard);
@@ -134,11 +136,12 @@ Scope ScopeOf(const GateOptions& options) {
   return alters_the_faults ? Scope::kOtherFaults : Scope::kFull;
 }
 
-// Whether random walks would stay within what the user has asked for. They have their own faults,
-// and all assumptions.
+// Whether random walks would stay within what the user has asked for. They have their own
+// scenarios and faults, and all assumptions.
 bool MayWalkToHarm(const GateOptions& options) {
   const bool has_limit = options.faults_max || options.states_max || !options.stop_at.empty();
-  return !has_limit && !AltersTheModel(options) && !options.swarm;
+  const Scope scope = ScopeOf(options);
+  return !has_limit && scope != Scope::kSelection && scope != Scope::kSwarm;
 }
 
 // Loads the named scenarios and applies --drop-assumption.
@@ -167,7 +170,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   ExploreRequest request;
   ASSIGN_OR_RETURN(request.scenarios, SelectScenarios(options));
   ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
-  request.parallel = options.explore.parallel;
+  request.parallel = options.explore.parallel.value_or(DefaultWorkers());
   request.quiet = options.explore.quiet;
   request.first = LastFailedScenarios(options.schedule_dir);
 
@@ -186,8 +189,8 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
     ASSIGN_OR_RETURN(shard, reports::NewShard(options.shard));
     reports::AddInput("flags", absl::StrCat(SearchFlags(options), " ", absl::StrJoin(names, " ")),
                       *shard);
-    SelectShard(request.scenarios, *shard);
     shard->set_whole(report.whole());
+    SelectShard(request.scenarios, *shard);
     report.set_whole(false);
   }
   return request;

@@ -14,14 +14,11 @@
 
 namespace gate {
 
-// The number of worker processes without --parallel.
-inline constexpr int kDefaultWorkers = 2;
-
 // Selects the scenarios to explore and controls the worker processes.
 struct ExploreOptions {
   std::vector<std::string> scenarios;  // Globs. Empty selects all.
   std::string design = "current";
-  int parallel = kDefaultWorkers;
+  std::optional<int> parallel;
   bool quiet = false;
 };
 
@@ -72,6 +69,7 @@ struct TableOptions {
   std::string format = "markdown";
   bool write = false;  // Regenerate all pages in docs/.
   bool check = false;
+  std::optional<int> parallel;
   std::string schedule_dir = reports::kDefaultScheduleDir;
 };
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "model/scenarios/scenario.h"
+#include "model/search/explore.h"
 #include "reports/report.pb.h"
 
 namespace gate {
@@ -19,7 +20,13 @@ namespace gate {
 // Returns the path of scenarios/order.txt.
 std::string OrderPath();
 
-// Returns the contents for that file: a line "NAME PASSES" for each scenario of `report`, by name.
+// Returns the size of a scenario: an estimate of its CPU time from its counts, in passes.
+uint64_t SizeOf(const model::CheckResult& result);
+
+// The size of the durable-write table's check, which the last shard of a full gate makes.
+inline constexpr uint64_t kSizeOfTheTable = 120'000;
+
+// Returns the contents for that file: a line "NAME SIZE" for each scenario of `report`, by name.
 std::string OrderText(const reports::GateReport& report);
 
 enum class SizeOrder {
@@ -33,9 +40,10 @@ std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
                            SizeOrder size_order);
 
 // Returns the shard of each scenario, from 1 to `shards`, so that their sizes add up about equally.
-// One that the file does not list counts as of average size.
-std::vector<uint32_t> ShardsOf(const std::vector<model::LoadedScenario>& scenarios,
-                               uint32_t shards);
+// One that the file does not list counts as of average size. The last shard has other work of
+// `size_in_last`.
+std::vector<uint32_t> ShardsOf(const std::vector<model::LoadedScenario>& scenarios, uint32_t shards,
+                               uint64_t size_in_last = 0);
 
 }  // namespace gate
 

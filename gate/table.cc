@@ -106,6 +106,21 @@ absl::StatusOr<model::TableRequest> RequestForTable(const TableOptions& options)
   return request;
 }
 
+absl::Status FillTableCheck(const model::TableGraphs& graphs, model::TableCheck& check) {
+  model::TableRequest request = RequestForTable();
+  request.wants_examples = [](absl::string_view) { return true; };
+  ASSIGN_OR_RETURN(WriteTable table, model::DeriveTable(request, graphs, &check));
+  for (WriteTable::Row& row : *table.mutable_sections(0)->mutable_rows()) {
+    const absl::StatusOr<std::vector<std::string>> problems = ReplayExamples(row);
+    for (const std::string& message : problems.value_or(std::vector{problems.status().ToString()}))
+      check.add_problems(message);
+  }
+  for (const std::string& property : table.violated())
+    check.add_problems(absl::StrCat("a run of the table violates ", property));
+  check.set_markdown(reports::ApplyTableMarkdown(table));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunTable(const TableOptions& options) {
@@ -115,8 +130,8 @@ absl::StatusOr<int> RunTable(const TableOptions& options) {
     RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   }
   if (options.write) RETURN_IF_ERROR(WriteReferencePages());
-  const absl::StatusOr<model::TableGraphs> graphs =
-      ExploreInWorkers(request, model::ScenariosOfTable(request), kDefaultWorkers);
+  const absl::StatusOr<model::TableGraphs> graphs = ExploreInWorkers(
+      request, model::ScenariosOfTable(request), options.parallel.value_or(DefaultWorkers()));
   const bool is_incomplete =
       absl::IsResourceExhausted(graphs.status()) || absl::IsInternal(graphs.status());
   if (is_incomplete) {
@@ -192,33 +207,39 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
   return base::kExitFailed;
 }
 
-void CheckTable(int parallel, const std::function<bool()>& keep_going,
-                reports::GateReport& report) {
-  model::TableRequest request = RequestForTable();
+void PrepareTableCheck(int parallel, const std::function<bool()>& keep_going,
+                       reports::GateReport& report) {
+  const model::TableRequest request = RequestForTable();
+  const absl::StatusOr<model::TableGraphs> graphs =
+      ExploreInWorkers(request, model::ScenariosOfTable(request), parallel, keep_going);
+  if (absl::IsCancelled(graphs.status())) return report.set_interrupted(true);
+  model::TableCheck check;
+  const absl::Status status = graphs.ok() ? FillTableCheck(*graphs, check) : graphs.status();
+  // The code under test may have aborted, which must not look like an outdated page.
+  if (absl::IsInternal(graphs.status())) {
+    check.add_problems(std::string(status.message()));
+  } else if (!status.ok()) {
+    check.add_stale(std::string(status.message()));
+  }
+  report.set_table_check(check.SerializeAsString());
+}
+
+void CheckTable(reports::GateReport& report) {
+  model::TableCheck check;
+  if (!check.ParseFromString(report.table_check()))
+    return report.add_table_problems("the table of the last shard cannot be read");
+  std::vector<model::TableObservations> observed;
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    if (!request.observed.emplace_back().ParseFromString(scenario.table_observations()))
+    if (!observed.emplace_back().ParseFromString(scenario.table_observations()))
       report.add_table_problems(
           absl::StrCat("the observations of ", scenario.scenario(), " cannot be read"));
   }
-  const absl::StatusOr<model::TableGraphs> graphs =
-      ExploreInWorkers(request, model::ScenariosOfTable(request), parallel, keep_going);
-  const std::string error(graphs.status().message());
-  if (absl::IsCancelled(graphs.status())) return report.set_interrupted(true);
-  // The code under test may have aborted, which must not look like an outdated page.
-  if (absl::IsInternal(graphs.status())) return report.add_table_problems(error);
-  if (!graphs.ok()) return report.add_stale(error);
-  request.wants_examples = [](absl::string_view) { return true; };
-  absl::StatusOr<WriteTable> table = model::DeriveTable(request, *graphs);
-  if (!table.ok()) return report.add_stale(std::string(table.status().message()));
-  for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
-  for (WriteTable::Row& row : *table->mutable_sections(0)->mutable_rows()) {
-    const absl::StatusOr<std::vector<std::string>> problems = ReplayExamples(row);
-    for (const std::string& message : problems.value_or(std::vector{problems.status().ToString()}))
-      report.add_table_problems(message);
-  }
-  for (const std::string& property : table->violated())
-    report.add_table_problems(absl::StrCat("a run of the table violates ", property));
-  for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))
+  for (std::string& message : model::CounterexamplesOf(check, observed))
+    report.add_table_problems(std::move(message));
+  report.mutable_table_problems()->MergeFrom(check.problems());
+  report.mutable_stale()->MergeFrom(check.stale());
+  if (check.markdown().empty()) return;
+  for (std::string& stale : StaleRowsOf(kApplyPage, check.markdown()))
     report.add_stale(std::move(stale));
 }
 

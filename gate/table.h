@@ -29,11 +29,15 @@ absl::StatusOr<model::TableGraphs> ExploreInWorkers(
 // Derives the table from `graphs`, and prints, checks or saves it. Returns the exit code.
 absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGraphs& graphs);
 
-// Derives the table of an Apply. Adds to `report` the stops of its scenarios that contradict a
-// sentence, the sentences whose example stops outside its row's window, and the rows in which the
-// checked-in page differs. Marks the report as interrupted instead if `keep_going` is set and
-// returns false.
-void CheckTable(int parallel, const std::function<bool()>& keep_going, reports::GateReport& report);
+// Derives the table of an Apply, replays its examples, and sets `table_check` in `report`. Marks
+// the report as interrupted instead if `keep_going` is set and returns false.
+void PrepareTableCheck(int parallel, const std::function<bool()>& keep_going,
+                       reports::GateReport& report);
+
+// Requires `table_check`. Adds to `report` the stops of its scenarios that contradict a sentence,
+// the sentences whose example stops outside its row's window, and the rows in which the checked-in
+// page differs.
+void CheckTable(reports::GateReport& report);
 
 }  // namespace gate
 

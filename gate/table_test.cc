@@ -22,6 +22,7 @@
 #include "gate/documents.h"
 #include "gate/replay.h"
 #include "gate/table_examples.h"
+#include "gate/workers.h"
 #include "model/scenarios/scenario.h"
 #include "model/table/cells.h"
 
@@ -40,7 +41,7 @@ const model::TableGraphs& SharedGraphs() {
   static const model::TableGraphs graphs = [] {
     model::TableRequest request = PlainRequest();
     request.all = true;
-    return ExploreInWorkers(request, model::ScenariosOfTable(request), kDefaultWorkers).value();
+    return ExploreInWorkers(request, model::ScenariosOfTable(request), DefaultWorkers()).value();
   }();
   return graphs;
 }
@@ -173,10 +174,22 @@ TEST(TableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   options.design.policy.waits_for_create = false;
   options.faults_max = 1;
   options.search_only = true;
-  model::TableRequest request = PlainRequest();
   const model::LoadedScenario scenario = *model::LoadNamedScenario("scenarios", "schema-always");
-  ASSERT_TRUE(model::CheckAndObserve(scenario, options, request.observed.emplace_back()).ok());
-  EXPECT_THAT(model::DeriveTable(request, SharedGraphs())->counterexamples(),
+  model::TableCheck check;
+  ASSERT_TRUE(model::DeriveTable(PlainRequest(), SharedGraphs(), &check).ok());
+  const auto problems = [&](const model::CheckOptions& of_scenario) {
+    model::TableObservations observed;
+    EXPECT_TRUE(model::CheckAndObserve(scenario, of_scenario, observed).ok());
+    reports::GateReport report;
+    report.set_table_check(check.SerializeAsString());
+    report.add_scenarios()->set_table_observations(observed.SerializeAsString());
+    CheckTable(report);
+    return report.table_problems();
+  };
+  model::CheckOptions current = options;
+  current.design = {};
+  EXPECT_THAT(problems(current), testing::IsEmpty());
+  EXPECT_THAT(problems(options),
               testing::Contains(HasSubstr("row mark says \"recovery waits for a late create")));
 }
 
@@ -191,8 +204,9 @@ TEST(TableTest, AFilterThatHidesWritesOfItsTitleIsRefuted) {
   model::TableObservations observed;
   observed.set_schema(true);
   *observed.add_rows() = ObserveRow(filtered, graph);
-  EXPECT_THAT(CounterexamplesOf(filtered, {.graphs = {&graph}}, {observed}),
-              testing::Contains(HasSubstr("says \"the outcome is unknown\"")));
+  EXPECT_THAT(
+      CounterexamplesOf(filtered, StatementsOf(filtered, {.graphs = {&graph}}).value(), {observed}),
+      testing::Contains(HasSubstr("says \"the outcome is unknown\"")));
 }
 
 TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
@@ -203,7 +217,7 @@ TEST(TableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
   const std::set<std::string> scenarios = {"schema-always",      "schema-approved",
                                            "schema-edited",      "migration-always",
                                            "migration-approved", "migration-edited"};
-  model::TableGraphs graphs = ExploreInWorkers(request, scenarios, kDefaultWorkers).value();
+  model::TableGraphs graphs = ExploreInWorkers(request, scenarios, DefaultWorkers()).value();
   graphs.insert(SharedGraphs().begin(), SharedGraphs().end());
 
   const WriteTable table = model::DeriveTable(request, graphs).value();
@@ -220,7 +234,7 @@ TEST(TableWorkersTest, ReturnTheErrorOfTheFirstScenario) {
   model::TableRequest request = PlainRequest();
   request.options.states_max = 10;
   const absl::Status status =
-      ExploreInWorkers(request, {"schema-always", "unknown"}, kDefaultWorkers).status();
+      ExploreInWorkers(request, {"schema-always", "unknown"}, DefaultWorkers()).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_THAT(status.ToString(), HasSubstr("gate schema-always"));
 }
@@ -228,13 +242,13 @@ TEST(TableWorkersTest, ReturnTheErrorOfTheFirstScenario) {
 TEST(TableWorkersTest, ADeadWorkerIsAnError) {
   model::TableRequest request = PlainRequest();
   request.options.keep_going = [](const engine::Statistics&) -> bool { _exit(7); };
-  EXPECT_EQ(ExploreInWorkers(request, {"schema-always"}, kDefaultWorkers).status(),
+  EXPECT_EQ(ExploreInWorkers(request, {"schema-always"}, DefaultWorkers()).status(),
             absl::InternalError("schema-always: the table's worker process exited unexpectedly"));
 }
 
 TEST(TableWorkersTest, AnInterruptionIsReported) {
   reports::GateReport report;
-  CheckTable(kDefaultWorkers, /*keep_going=*/[] { return false; }, report);
+  PrepareTableCheck(DefaultWorkers(), /*keep_going=*/[] { return false; }, report);
   EXPECT_EQ(report.ShortDebugString(), "interrupted: true");
 }
 

@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/capacity.h"
 #include "base/subprocess.h"
 
 namespace gate {
@@ -126,6 +127,12 @@ std::vector<Worker*> AwaitWorkers(std::vector<Worker>& workers) {
 }
 
 }  // namespace
+
+int DefaultWorkers() {
+  constexpr size_t kBytesOfTheLastTask = size_t{60} << 20;
+  return static_cast<int>(
+      base::WorkersWithin(base::AvailableCapacity(), kWorkerBytes + kBytesOfTheLastTask));
+}
 
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<bool(size_t, const std::optional<std::string>&)>& done,

@@ -13,6 +13,13 @@
 
 namespace gate {
 
+// A worker keeps its caches for its next task until it has used this much memory.
+inline constexpr size_t kWorkerBytes = size_t{640} << 20;
+
+// Returns the number of workers without --parallel: one for each core that this process may use,
+// within its memory limit.
+int DefaultWorkers();
+
 using Task = std::function<std::string()>;
 
 // Starts the tasks in order, at most `parallel` at once, and calls `done(index, output)` as each

@@ -2,15 +2,15 @@
 
 #include <limits>
 
+#include "base/capacity.h"
 #include "base/status_macros.h"
 
 namespace cli::gate_program {
 namespace {
 
-void AddWorkerFlags(const Command& command, gate::ExploreOptions& options) {
-  command.AddNumber("--parallel", options.parallel, 1, 64,
-                    "Number of scenarios to explore at once");
-  command.AddSwitch("--quiet", options.quiet, "Do not print progress to standard error");
+void AddParallel(const Command& command, std::optional<int>& parallel) {
+  command.AddNumber("--parallel", parallel, 1, base::kWorkersMax,
+                    "Number of worker processes (default: one per available core)");
 }
 
 Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
@@ -35,7 +35,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
                                "Names or globs of scenarios in scenarios/ (default: all)");
-  AddWorkerFlags(command, options.explore);
+  AddParallel(command, options.explore.parallel);
+  command.AddSwitch("--quiet", options.explore.quiet, "Do not print progress to standard error");
   command.AddText("--shard", "K/N", options.shard,
                   "Run only shard K of N; combine the --json files with `stopgap merge`");
   command
@@ -136,6 +137,7 @@ void AddTable(const Parser& parser, Invocation& parsed) {
       .Excludes("--format")
       .Excludes("--all");
   AddDesign(command, options.design);
+  AddParallel(command, options.parallel);
   AddScheduleDir(command, options.schedule_dir);
   const Flag check = command.AddSwitch("--check", options.check,
                                        "Only verify that the tables in docs/ are up to date");

@@ -76,6 +76,9 @@ struct CheckOptions {
   std::vector<sim::LoggedWrite>* write_log = nullptr;
   std::vector<std::string> replayed_steps;  // The labels of the schedule that is replayed, if any.
   SearchObserver* observer = nullptr;       // Receives the state graph. Optional; not owned.
+  // Called during the search, again and again, with each guarantee or invariant that it has found
+  // violated so far. The result may have further violations.
+  std::function<void(Property)> on_violation;
   // Called every hundred states. Returning false interrupts the search.
   std::function<bool(const engine::Statistics&)> keep_going;
 };

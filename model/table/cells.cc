@@ -567,16 +567,50 @@ Observed FromProto(const TableObservations::Recovery& proto) {
   return observed;
 }
 
-// The statements of a row, in a form that can be compared with other scenarios.
-class RowStatements {
+void AddNextActions(const NextActions& next, TableObservations::Row& row) {
+  row.mutable_same_pass()->Add(next.same_pass.begin(), next.same_pass.end());
+  row.mutable_later()->Add(next.later.begin(), next.later.end());
+  row.set_pass_ends(next.pass_ends);
+}
+
+void AddNextActions(const TableObservations::Row& row, NextActions& next) {
+  next.same_pass.insert(row.same_pass().begin(), row.same_pass().end());
+  next.later.insert(row.later().begin(), row.later().end());
+  next.pass_ends |= row.pass_ends();
+}
+
+// Returns the stops at `occurrences` and the recoveries from them, without the next actions.
+TableObservations::Row ObserveStops(const RowSpec& spec, const RowScope& scope,
+                                    const std::vector<Occurrence>& occurrences) {
+  TableObservations::Row row;
+  row.set_id(spec.id);
+  const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
+  for (const Facts& facts : FactsAt(stops)) *row.add_stops() = ToProto(facts);
+  const Repetition repetition = RepetitionAfter(stops, spec);
+  row.set_some_recovery_repeats(repetition.some_recovery_repeats);
+  row.set_some_next_pass_omits(repetition.some_next_pass_omits);
+  for (const Observed& one : RecoveriesFrom(stops, spec, /*simplest=*/false))
+    *row.add_recoveries() = ToProto(one);
+  for (const HazardResult& result : SearchHazards(spec, scope)) {
+    if (result.recoveries != nullptr) row.add_hazards(static_cast<int>(result.hazard));
+  }
+  return row;
+}
+
+// Compares the statements of a row with other scenarios.
+class Refuter {
  public:
-  RowStatements(const RowSpec& spec, const RowScope& scope,
-                const std::vector<Occurrence>& occurrences)
-      : spec_(spec), next_(NextActionsOf(spec, occurrences)), hazards_(SearchHazards(spec, scope)) {
-    const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
-    stops_ = FactsAt(stops);
-    repetition_ = RepetitionAfter(stops, spec);
-    texts_ = TextsOf(RecoveriesFrom(stops, spec, scope.simplest));
+  Refuter(const RowSpec& spec, const RowStatements& statements)
+      : spec_(spec),
+        said_(statements.row()),
+        repetition_{said_.some_recovery_repeats(), said_.some_next_pass_omits()} {
+    if (statements.has_next_of_schema()) AddNextActions(statements.next_of_schema(), next_[true]);
+    if (statements.has_next_of_migration())
+      AddNextActions(statements.next_of_migration(), next_[false]);
+    for (const TableObservations::Facts& facts : said_.stops()) stops_.insert(FromProto(facts));
+    std::vector<Observed> recoveries;
+    for (const auto& recovery : said_.recoveries()) recoveries.push_back(FromProto(recovery));
+    texts_ = TextsOf(recoveries);
   }
 
   // Returns each sentence that `row` contradicts, with the statement that is true instead.
@@ -601,12 +635,10 @@ class RowStatements {
       refuted.emplace(sentence, subject + TextOf(seen.course, seen.common,
                                                  seen.facts.Has({Fact::kJobFinished, false})));
     }
-    for (const HazardResult& result : hazards_) {
-      if (result.recoveries != nullptr ||
-          !absl::c_linear_search(row.hazards(), static_cast<int>(result.hazard)))
-        continue;
-      refuted.emplace(SentenceOf(result.hazard, /*occurs=*/false),
-                      SentenceOf(result.hazard, /*occurs=*/true));
+    for (const int number : row.hazards()) {
+      if (absl::c_linear_search(said_.hazards(), number)) continue;
+      const auto hazard = static_cast<Hazard>(number);
+      refuted.emplace(SentenceOf(hazard, /*occurs=*/false), SentenceOf(hazard, /*occurs=*/true));
     }
     return refuted;
   }
@@ -614,10 +646,7 @@ class RowStatements {
  private:
   NextByFamily NextWith(const TableObservations::Row& row, bool schema) const {
     NextByFamily next = next_;
-    if (row.same_pass().empty() && !row.pass_ends()) return next;
-    next[schema].same_pass.insert(row.same_pass().begin(), row.same_pass().end());
-    next[schema].later.insert(row.later().begin(), row.later().end());
-    next[schema].pass_ends |= row.pass_ends();
+    if (!row.same_pass().empty() || row.pass_ends()) AddNextActions(row, next[schema]);
     return next;
   }
 
@@ -629,10 +658,10 @@ class RowStatements {
   }
 
   const RowSpec& spec_;
-  const NextByFamily next_;
-  const std::vector<HazardResult> hazards_;
+  const TableObservations::Row& said_;
+  const Repetition repetition_;
+  NextByFamily next_;
   std::set<Facts> stops_;
-  Repetition repetition_;
   std::vector<RecoveryText> texts_;
 };
 
@@ -670,37 +699,32 @@ TableObservations::Row ObserveRow(RowSpec spec, Recoveries& graph) {
   if (spec.subject) spec.matches = std::bind_front(&Subject::Includes, *spec.subject);
   const RowScope scope = {.graphs = {&graph}, .hazard_graphs = {&graph}};
   const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
-  TableObservations::Row row;
-  row.set_id(spec.id);
-  for (const auto& [schema, next] : NextActionsOf(spec, occurrences)) {
-    row.mutable_same_pass()->Add(next.same_pass.begin(), next.same_pass.end());
-    row.mutable_later()->Add(next.later.begin(), next.later.end());
-    row.set_pass_ends(next.pass_ends);
-  }
-  const std::vector<Stop> stops = StopsOf(spec, occurrences, scope.simplest);
-  for (const Facts& facts : FactsAt(stops)) *row.add_stops() = ToProto(facts);
-  const Repetition repetition = RepetitionAfter(stops, spec);
-  row.set_some_recovery_repeats(repetition.some_recovery_repeats);
-  row.set_some_next_pass_omits(repetition.some_next_pass_omits);
-  for (const Observed& one : RecoveriesFrom(stops, spec, /*simplest=*/false))
-    *row.add_recoveries() = ToProto(one);
-  for (const HazardResult& result : SearchHazards(spec, scope)) {
-    if (result.recoveries != nullptr) row.add_hazards(static_cast<int>(result.hazard));
-  }
+  TableObservations::Row row = ObserveStops(spec, scope, occurrences);
+  for (const auto& [schema, next] : NextActionsOf(spec, occurrences)) AddNextActions(next, row);
   return row;
 }
 
-std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowScope& scope,
+std::optional<RowStatements> StatementsOf(const RowSpec& spec, const RowScope& scope) {
+  const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
+  if (occurrences.empty()) return std::nullopt;
+  RowStatements statements;
+  *statements.mutable_row() = ObserveStops(spec, scope, occurrences);
+  for (const auto& [schema, next] : NextActionsOf(spec, occurrences)) {
+    AddNextActions(next, schema ? *statements.mutable_next_of_schema()
+                                : *statements.mutable_next_of_migration());
+  }
+  return statements;
+}
+
+std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowStatements& statements,
                                            const std::vector<TableObservations>& observed) {
-  const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, scope.simplest);
-  if (observed.empty() || occurrences.empty()) return {};
-  const RowStatements statements(spec, scope, occurrences);
+  const Refuter refuter(spec, statements);
   std::set<std::pair<std::string, std::string>> reported;
   std::vector<std::string> messages;
   for (const TableObservations& scenario : observed) {
     for (const TableObservations::Row& row : scenario.rows()) {
       if (row.id() != spec.id) continue;
-      for (const auto& [said, seen] : statements.RefutedBy(row, scenario.schema())) {
+      for (const auto& [said, seen] : refuter.RefutedBy(row, scenario.schema())) {
         if (!reported.emplace(said, seen).second) continue;
         messages.push_back(absl::StrCat("row ", spec.id, " says \"", said, "\", but in ",
                                         scenario.scenario(), ": ", seen));

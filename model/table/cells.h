@@ -33,9 +33,13 @@ struct RowScope {
 // recoveries from them.
 TableObservations::Row ObserveRow(RowSpec spec, Recoveries& graph);
 
-// Returns a message for each sentence of the row that the observations of other scenarios
-// contradict.
-std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowScope& scope,
+// Returns what DescribeRow() says, or nullopt if it returns no row. Requires a scope without
+// `simplest`.
+std::optional<RowStatements> StatementsOf(const RowSpec& spec, const RowScope& scope);
+
+// Returns a message for each of the statements about `spec` that the observations of other
+// scenarios contradict.
+std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowStatements& statements,
                                            const std::vector<TableObservations>& observed);
 
 // Returns the row, or nullopt if no explored run stops at a write that `spec` matches.

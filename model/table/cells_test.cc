@@ -60,8 +60,9 @@ class CellsTest : public testing::Test {
     observed.set_scenario("other");
     observed.set_schema(true);
     *observed.add_rows() = ObserveRow(spec_, other);
-    return CounterexamplesOf(spec_, {.graphs = {&derived}, .hazard_graphs = {&derived}},
-                             {observed});
+    return CounterexamplesOf(
+        spec_, StatementsOf(spec_, {.graphs = {&derived}, .hazard_graphs = {&derived}}).value(),
+        {observed});
   }
 
   bool simplest_ = false;

@@ -119,6 +119,13 @@ bool MeetsTheConditions(const Scenario& scenario) {
          absl::c_none_of(scenario.person(), is_present_at_first);
 }
 
+// Returns the rows that the current design's table of an Apply can have.
+std::vector<RowSpec> ObservedRows() {
+  std::vector<RowSpec> rows = ApplyRows(ConcessionsOf());
+  absl::c_copy(DerivedRows(), std::back_inserter(rows));
+  return rows;
+}
+
 // Returns the conditions under which the sentences of the table of an Apply hold.
 std::vector<std::string> ApplyConditions() {
   return {"The table describes the first Apply of a release, for one resource under one manager.",
@@ -209,8 +216,8 @@ WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& 
 
 class TableBuilder {
  public:
-  TableBuilder(const TableRequest& request, const TableGraphs& graphs)
-      : request_(request), used_(graphs) {}
+  TableBuilder(const TableRequest& request, const TableGraphs& graphs, TableCheck* check)
+      : request_(request), used_(graphs), check_(check) {}
 
   absl::StatusOr<WriteTable> Build() {
     table_.set_design(request_.options.design.name);
@@ -306,8 +313,8 @@ class TableBuilder {
       WriteTable::Row& added = AddRow(row, scope, section);
       for (const Disturbance disturbance : row.covers)
         added.add_covers(std::string(PhraseOf(disturbance)));
-      for (std::string& message : CounterexamplesOf(row, scope, request_.observed))
-        table_.add_counterexamples(std::move(message));
+      if (auto statements = check_ == nullptr ? std::nullopt : StatementsOf(row, scope))
+        *check_->add_statements() = *std::move(statements);
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
         RETURN_IF_ERROR(AddWindowRow(at->second, section));
       }
@@ -349,6 +356,7 @@ class TableBuilder {
 
   const TableRequest& request_;
   UsedGraphs used_;
+  TableCheck* const check_;
   std::map<std::string, LoadedScenario> scenarios_;      // By name.
   const std::shared_ptr<Caches> caches_ = MakeCaches();  // For the runs of the examples.
   WriteTable table_;
@@ -383,8 +391,26 @@ absl::StatusOr<table::Graph> ExploreForTable(const TableRequest& request,
   return table::ExploreGraph(loaded, table::OptionsOfGraphs(request), table::FaultsMaxOf(scenario));
 }
 
-absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs) {
-  return table::TableBuilder(request, graphs).Build();
+absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs,
+                                       TableCheck* check) {
+  return table::TableBuilder(request, graphs, check).Build();
+}
+
+std::vector<std::string> CounterexamplesOf(const TableCheck& check,
+                                           const std::vector<TableObservations>& observed) {
+  const std::vector<table::RowSpec> rows = table::ObservedRows();
+  std::vector<std::string> messages;
+  for (const RowStatements& statements : check.statements()) {
+    const std::string& id = statements.row().id();
+    const auto row = absl::c_find_if(rows, [&](const table::RowSpec& one) { return one.id == id; });
+    if (row == rows.end()) {
+      messages.push_back(absl::StrCat("a shard has the row ", id, ", which this build lacks"));
+      continue;
+    }
+    absl::c_move(table::CounterexamplesOf(*row, statements, observed),
+                 std::back_inserter(messages));
+  }
+  return messages;
 }
 
 absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, CheckOptions options,
@@ -402,9 +428,7 @@ absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, Chec
   table::Recoveries recoveries(graph);
   observations.set_scenario(scenario.name);
   observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);
-  for (const table::RowSpec& row : table::ApplyRows(ConcessionsOf()))
-    *observations.add_rows() = table::ObserveRow(row, recoveries);
-  for (const table::RowSpec& row : table::DerivedRows())
+  for (const table::RowSpec& row : table::ObservedRows())
     *observations.add_rows() = table::ObserveRow(row, recoveries);
   return result;
 }

@@ -26,8 +26,6 @@ struct TableRequest {
   bool all = false;           // Add the sections of `table --all`.
   // Selects, by id, the rows whose sentences get examples. If empty, none do.
   std::function<bool(absl::string_view)> wants_examples = {};
-  // Observations of any scenarios, against which to check the table of an Apply.
-  std::vector<TableObservations> observed = {};
 };
 
 // Returns the names of the scenarios from which the table is derived.
@@ -47,7 +45,14 @@ using TableGraphs = std::map<std::string, table::Graph>;
 
 // Requires a graph for each of ScenariosOfTable(), and ignores any others. Deterministic. A
 // violated property is part of the result. Errors: InvalidArgument if a scenario cannot be loaded.
-absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs);
+// If `check` is given, it receives the statements of the table of an Apply.
+absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs,
+                                       TableCheck* check = nullptr);
+
+// Returns a message for each statement of `check`, which is about the current design, that the
+// observations of any scenarios contradict.
+std::vector<std::string> CounterexamplesOf(const TableCheck& check,
+                                           const std::vector<TableObservations>& observed);
 
 // Checks `scenario` like Check(), and also sets `observations` to the stops at the writes of the
 // table of an Apply. Leaves them empty unless the design is the current one, the search is complete

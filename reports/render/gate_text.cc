@@ -158,12 +158,20 @@ size_t CountOfLevel(const GateReport& report, const char* level,
   });
 }
 
-// Beside a violation, a changed convention is usually one of its effects.
+// Beside a violation, a changed convention is usually one of its effects. A what-if script is an
+// example that someone has written down, so its change is listed then too, but briefly.
 std::string ChangesText(const Result& result, GateTextOptions options) {
-  if (!result.causes().empty() && !options.verbose) return "";
+  const bool is_brief = !result.causes().empty() && !options.verbose;
   std::vector<std::string> items;
-  for (const ChangeReport& change : result.gate().changes()) items.push_back(ChangeText(change));
-  return ShortList("", items, options);
+  for (const ChangeReport& change : result.gate().changes()) {
+    if (!is_brief) {
+      items.push_back(ChangeText(change));
+    } else if (!change.rule().empty()) {
+      items.push_back(absl::StrCat("CHANGED  ", change.subject(), "\n  expected    ", change.was(),
+                                   "\n  actual      ", change.now()));
+    }
+  }
+  return ShortList("", items, options) + (is_brief && !items.empty() ? "\n" : "");
 }
 
 // Lists the causes whose trace is not shown, in a few lines each.

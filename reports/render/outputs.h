@@ -3,6 +3,7 @@
 #ifndef REPORTS_RENDER_OUTPUTS_H_
 #define REPORTS_RENDER_OUTPUTS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct MergeOptions {
   std::vector<std::string> files;
   std::string schedule_dir = kDefaultScheduleDir;
   OutputFiles outputs;
+  std::optional<int> parallel;
 };
 
 // Checks the output paths, so that a command can fail before a long search. Returns an error if

@@ -274,10 +274,15 @@ def test_walks_find_the_harm_behind_a_failed_script(directory):
                    check=True)
     bug = programs.Program(directory / "built" / name, directory)
     command = "gate schema-full-spec-from-start"
-    assert "the what-if script at" in bug.report(4, command + " --faults-max 1")
+    assert "the what-if script at" in bug.report(4, command + " --quick")
+    # Only a gate that names no scenario may walk.
+    root = directory / "checkout"
+    shutil.copytree(TREE / "scenarios", root / "scenarios")
+    for file in (root / "scenarios").rglob("*.textproto"):
+        if file.stem not in ("schema-full-spec-from-start", "schema-always"):
+            file.unlink()
     assert re.search("harm +breaks the guarantee .*seen in +1 scenario: swarm",
-                     bug.report(1, command + " --quick"), re.DOTALL)
+                     bug.report(1, "gate --quick", root), re.DOTALL)
     for shard in "12":
-        bug.call(*command.split(), "schema-always", "--quick", f"--shard={shard}/2",
-                 f"--json={shard}.json")
-    assert re.search("harm +breaks the guarantee", bug.report(1, "merge 1.json 2.json"))
+        bug.call("gate", "--quick", f"--shard={shard}/2", f"--json={shard}.json", root=root)
+    assert re.search("harm +breaks the guarantee", bug.report(1, "merge 1.json 2.json", root))

@@ -223,7 +223,9 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
     run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
     printed = run.stdout
     assert len(printed.splitlines()) <= 36, printed
-    assert run.stderr.count(" violates ") == 1, run.stderr
+    announced = re.findall(r" violates (\S+)", run.stderr)
+    assert "sql-runs-once" in announced
+    assert len(set(announced)) == len(announced), run.stderr
     assert not re.search("[0-9a-f]{8}|job/|pod/|delete-job|also fails", printed), printed
     assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc",
                      printed, re.MULTILINE)

@@ -80,7 +80,7 @@ void AddTry(const Parser& parser, Invocation& parsed) {
 
   command.StartGroup("Execution");
   command.AddNumber("--parallel", options.parallel, 1, 64,
-                    "Maximum number of sandboxes to run at once (default: one per core, up to 4)");
+                    "Maximum number of sandboxes to run at once (default: one per available core)");
   command
       .AddText("--shard", "K/N", options.shard,
                "Run only shard K of N; combine the --json files with `stopgap merge`")

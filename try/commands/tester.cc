@@ -1,11 +1,10 @@
 #include "try/commands/tester.h"
 
-#include <sched.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <utility>
 
+#include "base/capacity.h"
 #include "base/command.h"
 #include "base/component.h"
 #include "base/files.h"
@@ -25,12 +24,8 @@ namespace {
 
 using reports::Result;
 
-// Each sandbox keeps a core busy and needs several hundred megabytes.
-uint32_t DefaultParallelism() {
-  cpu_set_t cores;
-  if (sched_getaffinity(0, sizeof(cores), &cores) != 0) return 1;
-  return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
-}
+// A sandbox needs several hundred megabytes, and its controller some more.
+constexpr uint64_t kSandboxBytes = uint64_t{1} << 30;
 
 // Returns the file that CI annotates for a finding without a place in the code.
 std::string InputFile(const config::File& file, const config::Campaign& campaign) {
@@ -66,7 +61,8 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
   pool.open.mutable_bundle()->Assign(project.bundle().paths.begin(), project.bundle().paths.end());
   pool.open.set_bundle_title(project.bundle().title);
   pool.open.set_allow_host_network(options.allow_host_network);
-  pool.parallel = options.parallel.value_or(DefaultParallelism());
+  pool.parallel =
+      options.parallel.value_or(base::WorkersWithin(base::AvailableCapacity(), kSandboxBytes));
   pool.interrupted = base::InstallInterruptHandler();
   return pool;
 }
