@@ -65,7 +65,7 @@ enum class Scope : uint8_t { kEveryEntry, kReconcilers };
 // A check of a property at one kind of moment. Its `Findings` report under that property.
 template <class Context>
 struct Hook {
-  // NOLINTNEXTLINE(google-explicit-constructor): most hooks are only a function.
+  // Implicit, because most hooks are only a function.
   Hook(void (*check)(const Context&, Findings&), Scope only = Scope::kEveryEntry)
       : check(check), only(only) {}
 
