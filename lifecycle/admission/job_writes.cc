@@ -13,6 +13,7 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/api/upload.h"
 #include "lifecycle/dispatch/finalizer.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/workload.h"
@@ -38,6 +39,17 @@ absl::Status HoldsReservation(const api::ObjectMeta& owner, bool has_claim,
   return absl::OkStatus();
 }
 
+// The Job says whether it uploads its result. That grants it nothing, and the replica that reviews
+// it may have another setting than the leader.
+api::Configuration WithUploadOf(const api::Job& job, api::Configuration configuration) {
+  configuration.uploads_results = false;
+  for (const api::Container& container : job.spec().template_().spec().containers()) {
+    for (const api::EnvVar& variable : container.env())
+      configuration.uploads_results |= variable.name() == api::upload::kEnvUploadResult;
+  }
+  return configuration;
+}
+
 absl::Status ReviewMigrationJob(const Job& job, const api::PtahMigration& migration,
                                 const api::DirectReader& reader,
                                 const api::Configuration& configuration) {
@@ -54,7 +66,7 @@ absl::Status ReviewMigrationJob(const Job& job, const api::PtahMigration& migrat
     RETURN_IF_ERROR(FenceApply(migration, *plan, reader));
   }
   const absl::StatusOr<Job> built =
-      dispatch::BuildMigrationJob(migration, claim, plan.get(), configuration);
+      dispatch::BuildMigrationJob(migration, claim, plan.get(), WithUploadOf(job, configuration));
   if (!built.ok()) return Refused(built.status().message());
   return dispatch::MatchRebuiltJob(rules::JobMatchCaller::kWebhookCreate,
                                    {.family = Family::kMigration,

@@ -33,6 +33,10 @@ struct Configuration {
   std::string coordination_namespace = "ptah-system";
   // The user name under which the manager writes, as admission sees it.
   std::string user = "system:serviceaccount:ptah-system:ptah-operator";
+  // A migration's Apply uploads its result, and does not log it (upload.h).
+  bool uploads_results = false;
+  // How long the records of such an Apply are kept once nothing needs them.
+  int64_t record_retention_ms = 3'600'000;
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -25,5 +25,7 @@ STOPGAP_KIND(RuntimeClass, "runtimeclass", "node.k8s.io/v1", .namespaced = false
              .shapes_pods = true)
 STOPGAP_KIND(PriorityClass, "priorityclass", "scheduling.k8s.io/v1", .namespaced = false,
              .shapes_pods = true)
+STOPGAP_KIND(PtahResultRecord, "record", kGroupVersion, .has_immutable_spec = true,
+             .is_optional = true)
 
 #undef STOPGAP_KIND

@@ -17,6 +17,7 @@
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/api/sequence.h"
+#include "lifecycle/api/upload.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/rules/operation.h"
@@ -441,6 +442,7 @@ absl::StatusOr<Job> BuildMigrationJob(const api::PtahMigration& migration,
   if (parts.operation.mutating) {
     AddEnv(executor, api::kEnvExpectSequence,
            api::FittedSequence(api::SequenceOf(plan->spec().migrations())));
+    if (configuration.uploads_results) AddEnv(executor, api::upload::kEnvUploadResult, "true");
   }
   return job;
 }

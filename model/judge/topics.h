@@ -29,6 +29,7 @@ Topic SummaryInvariants;
 Topic RerunInvariants;
 Topic WebhookInvariants;
 Topic JobInvariants;
+Topic UploadInvariants;
 Topic PodInvariants;
 Topic ConditionInvariants;
 Topic UnknownOutcomeInvariants;
@@ -44,35 +45,17 @@ Topic SampledProperties;
 }
 
 // Among equally short violations, reports prefer that of the earlier topic.
-inline constexpr Topic* kTopics[] = {GuaranteedProperties,
-                                     PermissionInvariants,
-                                     AuthorizationInvariants,
-                                     DispatchInvariants,
-                                     StateInvariants,
-                                     DecisionInvariants,
-                                     LeaseInvariants,
-                                     OutcomeInvariants,
-                                     LifecycleInvariants,
-                                     FailedOperationInvariants,
-                                     RecordInvariants,
-                                     RotationInvariants,
-                                     RealmInvariants,
-                                     RecoveryInvariants,
-                                     SummaryInvariants,
-                                     RerunInvariants,
-                                     WebhookInvariants,
-                                     JobInvariants,
-                                     PodInvariants,
-                                     ConditionInvariants,
-                                     UnknownOutcomeInvariants,
-                                     WaitInvariants,
-                                     ReadInvariants,
-                                     WriteInvariants,
-                                     VerdictInvariants,
-                                     TelemetryConventions,
-                                     WriteConventions,
-                                     PollConventions,
-                                     sampled::SampledProperties};
+inline constexpr Topic* kTopics[] = {
+    GuaranteedProperties,      PermissionInvariants, AuthorizationInvariants,
+    DispatchInvariants,        StateInvariants,      DecisionInvariants,
+    LeaseInvariants,           OutcomeInvariants,    LifecycleInvariants,
+    FailedOperationInvariants, RecordInvariants,     RotationInvariants,
+    RealmInvariants,           RecoveryInvariants,   SummaryInvariants,
+    RerunInvariants,           WebhookInvariants,    JobInvariants,
+    UploadInvariants,          PodInvariants,        ConditionInvariants,
+    UnknownOutcomeInvariants,  WaitInvariants,       ReadInvariants,
+    WriteInvariants,           VerdictInvariants,    TelemetryConventions,
+    WriteConventions,          PollConventions,      sampled::SampledProperties};
 
 }  // namespace model
 

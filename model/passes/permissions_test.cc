@@ -17,6 +17,16 @@ api::Request WriteTo(api::Verb verb, const api::Key& key) {
   return request;
 }
 
+TEST(PermissionsTest, OnlyTheSettingGrantsTheRecordsOfUploads) {
+  const api::Request request =
+      WriteTo(api::Verb::kDelete, {api::Kind::kPtahResultRecord, "shop", "a"});
+  api::Configuration configuration;
+  EXPECT_FALSE(Authorize(request, configuration).ok());
+  configuration.uploads_results = true;
+  EXPECT_TRUE(Authorize(request, configuration).ok());
+  EXPECT_TRUE(Authorize(api::ListCall{api::Kind::kPod, "shop"}, configuration).ok());
+}
+
 TEST(PermissionsTest, ADenialNamesTheVerbAndTheKind) {
   EXPECT_TRUE(Authorize(api::ReadCall{{api::Kind::kServiceAccount, "shop", "a"}}).ok());
   EXPECT_EQ(Authorize(api::ListCall{api::Kind::kServiceAccount, "shop"}).message(),

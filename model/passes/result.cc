@@ -5,9 +5,12 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/errors.h"
+#include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/upload.h"
 #include "model/passes/check_context.h"
 
 namespace model {
@@ -30,21 +33,47 @@ Result ResultInLog(const sim::World& world, const std::string& pod_uid) {
   return result;
 }
 
+// Returns the record of this type whose Job or Pod has this UID, or null.
+const api::PtahResultRecord* ResultRecordOf(const sim::World& world, absl::string_view type,
+                                            const std::string& uid) {
+  for (const sim::Entry& entry : world.objects) {
+    if (entry.object->key.kind != api::Kind::kPtahResultRecord) continue;
+    const auto& record = entry.object->As<api::PtahResultRecord>();
+    const api::PtahResultRecordSpec& spec = record.spec();
+    if (spec.type() == type && (spec.pod_uid() == uid || spec.job_uid() == uid)) return &record;
+  }
+  return nullptr;
+}
+
+std::shared_ptr<api::PtahResultRecord> WithFrameText(const api::PtahResultRecord& record,
+                                                     std::string text) {
+  auto changed = std::make_shared<api::PtahResultRecord>(record);
+  changed->mutable_spec()->set_data(std::move(text));
+  return changed;
+}
+
 // Returns the result of the executor in this Pod, which may be gone.
 Result ResultOfExecutor(const sim::World& world, const std::string& pod_uid) {
-  return ResultInLog(world, pod_uid);
+  const api::PtahResultRecord* uploaded = ResultRecordOf(world, api::upload::kResult, pod_uid);
+  if (uploaded == nullptr) return ResultInLog(world, pod_uid);
+  return {.state = Result::State::kReadable,
+          .text = uploaded->spec().data(),
+          .is_sealed = ResultRecordOf(world, api::upload::kSeal, pod_uid) != nullptr};
 }
 
 // Returns the UID of the Pod whose result is the Job's, or null.
 const std::string* ExecutorOf(const sim::World& world, const std::string& job_uid) {
   const std::vector<const api::Pod*> pods = PodsOf(world, job_uid);
-  return pods.size() == 1 ? &pods[0]->metadata().uid() : nullptr;
+  if (!pods.empty()) return pods.size() == 1 ? &pods[0]->metadata().uid() : nullptr;
+  const api::PtahResultRecord* uploaded = ResultRecordOf(world, api::upload::kResult, job_uid);
+  return uploaded == nullptr ? nullptr : &uploaded->spec().pod_uid();
 }
 
 void RequireDeliveredResults(const sim::World& world, const std::string& job_uid) {
   for (const auto& [id, operation] : world.truth.operations) {
     if (!sim::Contains(operation.job_uids, job_uid)) continue;
     for (const std::string& pod_uid : operation.results) {
+      if (sim::ExchangeOf(world, pod_uid) != nullptr) continue;  // It is still on its way.
       const Result result = ResultOfExecutor(world, pod_uid);
       STOPGAP_CHECK(
           result.text.has_value(),
@@ -64,14 +93,22 @@ Result ResultOf(const sim::World& world, const std::string& job_uid) {
 }
 
 sim::World WithResult(sim::World world, const std::string& job_uid, std::string text,
-                      sim::Interner& /*interner*/) {
+                      sim::Interner& interner) {
   STOPGAP_CHECK(ResultOf(world, job_uid).text.has_value(), "the Job has no result to replace");
   const std::string pod_uid = *ExecutorOf(world, job_uid);
-  world.logs.Edit(pod_uid).text = std::make_shared<const std::string>(std::move(text));
+  if (const auto* uploaded = ResultRecordOf(world, api::upload::kResult, pod_uid)) {
+    world.Find(api::KeyOf(*uploaded))->object =
+        interner.Intern(api::Kind::kPtahResultRecord, WithFrameText(*uploaded, std::move(text)));
+  } else {
+    world.logs.Edit(pod_uid).text = std::make_shared<const std::string>(std::move(text));
+  }
   return world;
 }
 
-bool ReadsResult(const api::ReadCall& /*call*/) { return false; }
+bool ReadsResult(const api::ReadCall& call) {
+  return call.key.kind == api::Kind::kPtahResultRecord &&
+         absl::EndsWith(call.key.name, api::upload::kResult);
+}
 
 bool ReadsResult(const api::LogCall& /*call*/) { return true; }
 
@@ -81,7 +118,14 @@ bool ReadsResult(const api::CallBody& call) {
   return (read != nullptr && ReadsResult(*read)) || (log != nullptr && ReadsResult(*log));
 }
 
-void ReplaceResult(const std::string& text, api::Response& response) { response.bytes = text; }
+void ReplaceResult(const std::string& text, api::Response& response) {
+  if (response.stored.object == nullptr) {
+    response.bytes = text;
+  } else {
+    response.stored.object =
+        WithFrameText(static_cast<const api::PtahResultRecord&>(*response.stored.object), text);
+  }
+}
 
 api::Response ReadLog(const sim::World& world, const api::LogCall& call) {
   using enum Result::State;

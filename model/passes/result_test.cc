@@ -62,7 +62,7 @@ TEST_P(ResultTest, AResultThatCannotBeFoundAbortsUnlessItsLossIsRecorded) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Transports, ResultTest,
-                         testing::Values("schema-always", "migration-always"));
+                         testing::Values("schema-always", "migration-always", "migration-upload"));
 
 }  // namespace
 }  // namespace model

@@ -241,6 +241,7 @@ class Validator {
           InRange(whole_, "window_seconds", scenario_.window_seconds(), 86'400),
           InRange(whole_, "chunk_bytes", scenario_.chunk_bytes(),
                   lifecycle::api::kPlanChunkBytesMax),
+          InRange(whole_, "record_retention_seconds", scenario_.record_retention_seconds(), 86'400),
           InRange(world, "rival_rounds", scenario_.world().rival_rounds(), 8)}) {
       RETURN_IF_ERROR(status);
     }

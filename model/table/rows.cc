@@ -221,6 +221,8 @@ std::vector<std::string> FurtherScenarios() {
           "migration-policy-moved",
           "migration-suspended-for-good",
           "migration-upgraded",
+          "migration-upload",
+          "migration-upload-collected",
           "schema-account-deleted",
           "schema-create-late",
           "schema-deleted",

@@ -7,6 +7,12 @@ normalize() {
   python3 -c 'import sys, yaml; yaml.dump_all(yaml.safe_load_all(sys.stdin), sys.stdout)'
 }
 
+# Compares the file $1 with the CRD of the kind $2, or with those of the default installation.
+check() {
+  crdgen/crdgen crdgen/additions.yaml "${@:2}" | normalize | diff -u <(normalize <"$1") - ||
+    { echo "$1 is out of date; run tools/generate_crds"; exit 1; }
+}
+
 cd operator
-crdgen/crdgen crdgen/additions.yaml | normalize | diff -u <(normalize <config/crd/crds.yaml) - ||
-  { echo "the CRDs are out of date; run tools/generate_crds"; exit 1; }
+check config/crd/crds.yaml
+check config/upload/crd.yaml PtahResultRecord

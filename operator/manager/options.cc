@@ -34,6 +34,8 @@ void AddConfiguration(CLI::App& app, lifecycle::api::Configuration& configuratio
   app.add_option("--ptah-version", configuration.ptah_version,
                  "Ptah version of the executor. A change invalidates plans and approvals");
   app.add_option("--namespace", configuration.coordination_namespace, "Namespace of all Leases");
+  app.add_flag("--upload-results", configuration.uploads_results,
+               "Refused: only the gate simulates the receiver of uploaded results");
   configuration.user.clear();
   app.add_option("--user", configuration.user,
                  "The manager's user name (default: ServiceAccount ptah-operator in --namespace)");

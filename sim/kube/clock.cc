@@ -9,6 +9,7 @@
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
 #include "sim/kube/sql_time.h"
+#include "sim/kube/upload.h"
 
 namespace sim {
 
@@ -89,6 +90,7 @@ class Targets {
     if (run.lost_at_ms != 0 && PodOf(world_, run) != nullptr) {
       earliest_.Consider(NodeForgottenAtMs(run));
     }
+    if (const auto give_up_at_ms = GiveUpTimeOf(world_, run)) earliest_.Consider(*give_up_at_ms);
     if (run.state == RunState::kEnded || run.pod == nullptr) return;
     const ProcessSpec spec = process_.SpecOf(world_, run);
     if (!spec.mutating) return;

@@ -23,7 +23,8 @@ bool IsStopSignal(const WorldStep& step) {
 
 // Whether the step reaches the runner's checks for starting its child.
 bool Decides(const WorldStep& step) {
-  return step.kind() == StepKind::kRun && !step.Is(RunStep::kProtocolMismatch);
+  return step.kind() == StepKind::kRun && !step.Is(RunStep::kProtocolMismatch) &&
+         !step.Is(RunStep::kEndRequest);
 }
 
 bool WroteItsLog(const World& before, const World& after, const std::string& uid) {

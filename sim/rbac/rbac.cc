@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "sim/rbac/manifest.h"
+#include "sim/rbac/upload_manifest.h"
 
 namespace sim {
 namespace {
@@ -101,11 +102,17 @@ bool Rbac::Allows(const Access& access) const {
   });
 }
 
-const Rbac& ShippedRbac(const lifecycle::api::Configuration& /*configuration*/) {
-  static const auto& shipped = *new auto(Rbac::Parse(kRbacManifest));
-  STOPGAP_CHECK(shipped.ok(),
-                absl::StrCat("operator/config/rbac/rbac.yaml: ", shipped.status().message()));
-  return *shipped;
+const Rbac& ShippedRbac(const lifecycle::api::Configuration& configuration) {
+  const auto parse = [](const std::string& manifest, absl::string_view file) {
+    const absl::StatusOr<Rbac> parsed = Rbac::Parse(manifest);
+    STOPGAP_CHECK(parsed.ok(), absl::StrCat(file, ": ", parsed.status().message()));
+    return new Rbac(*parsed);
+  };
+  static const Rbac& usual = *parse(kRbacManifest, "operator/config/rbac/rbac.yaml");
+  if (!configuration.uploads_results) return usual;
+  static const Rbac& joined = *parse(absl::StrCat(kRbacManifest, "---\n", kUploadManifest),
+                                     "operator/config/upload/rbac.yaml");
+  return joined;
 }
 
 }  // namespace sim

@@ -93,7 +93,10 @@ class Loose {
 base::Hash128 ConfigurationDigest(const api::Configuration& configuration) {
   const auto& [state_version, ptah_version, executor_image, protocol_version, controller_image,
                controller_revision, runner_image, builder_revision, plan_chunk_bytes,
-               coordination_namespace, user] = configuration;
+               coordination_namespace, user, uploads_results, record_retention_ms] = configuration;
+  // Constant within a scenario.
+  static_cast<void>(uploads_results);
+  static_cast<void>(record_retention_ms);
   return base::Hasher()
       .Int(base::Bits(state_version))
       .Text(ptah_version)

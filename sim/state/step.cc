@@ -31,6 +31,7 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<RunStep::kLockTimeout>, "lock-timeout"},
     {&HasMode<RunStep::kCommitOrphan>, "commit-statement"},
     {&HasMode<RunStep::kRollBackOrphan>, "roll-back-statement"},
+    {&HasMode<RunStep::kEndRequest>, "end-request"},
     {&HasMode<KillPodStep::kHard>, "hard"},
     {&HasMode<KillPodStep::kGraceful>, "grace"},
     {&HasMode<KillPodStep::kAfterFrame>, "unsummarized"},
