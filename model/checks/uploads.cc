@@ -101,6 +101,23 @@ void NeededRecordIsKept(const CheckContext& context, Findings& findings) {
   });
 }
 
+// The other checks trust a seal in place of the Job and its Pod (Result::is_sealed).
+void SealFollowsTheExecutorsEnd(const CheckContext& context, Findings& findings) {
+  const SentWrite& write = context.write;
+  if (write.request.key.kind != api::Kind::kPtahResultRecord || write.before != nullptr) return;
+  const api::PtahResultRecordSpec& spec = write.after->As<api::PtahResultRecord>().spec();
+  if (spec.type() != api::upload::kSeal) return;
+  const std::vector<const api::Pod*> pods = PodsOf(context.world, spec.job_uid());
+  const bool has_ended =
+      pods.size() == 1 && pods[0]->metadata().uid() == spec.pod_uid() &&
+      EndIsSeen(context.world, write.request.key.namespace_, spec.job_name(), spec.job_uid());
+  findings.Expect(has_ended, [&] {
+    return absl::StrCat(context.Name(),
+                        ": a result was sealed although the Job's only Pod was "
+                        "not seen to end");
+  });
+}
+
 // Whether a frame or a summary with this `outcome` leaves no doubt. It is empty if nothing started.
 template <class Report>
 bool LeavesNoDoubt(const Report& report, const std::string& outcome,
@@ -174,6 +191,13 @@ std::vector<PropertyInfo> UploadInvariants() {
        .check = "When a manager retires or deletes a record. A delete also needs an absent Job and "
                 "the end of the retention, and the retired record goes last.",
        .at_write = {NeededRecordIsKept}},
+      {.name = "seal-follows-the-executors-end",
+       .level = Level::kInvariant,
+       .risk = Risk::kMisreported,
+       .definition = "An uploaded result is sealed only if its Pod is the Job's only one, and was "
+                     "seen to end.",
+       .check = "When a seal is created.",
+       .at_write = {SealFollowsTheExecutorsEnd}},
       {.name = "uploading-run-keeps-its-outcome",
        .level = Level::kInvariant,
        .risk = Risk::kMisreported,

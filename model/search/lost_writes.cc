@@ -490,8 +490,14 @@ EndComparison LostWrites::Compare(Trial trial) {
   // The manager rightly reports a request that keeps failing, and may give it up.
   const bool keeps_failing =
       trial.faulted_next.truth.rejections.size() > reference.next.truth.rejections.size();
+  // A stop also drops the paused call of another entry point, whose sender may have given up.
+  const bool drops_a_call =
+      trial.stops &&
+      absl::c_any_of(state.processes[move.step.id.process].work, [](const sim::Work& work) {
+        return work.paused != nullptr && !work.Reconciles();
+      });
   EndComparison comparison = {kNotComparable};
-  if (!is_paused && !trial.faulted.trace.resumed && !keeps_failing) {
+  if (!is_paused && !drops_a_call && !trial.faulted.trace.resumed && !keeps_failing) {
     comparison = CompareRuns(trial);
     // An object that is named by the clock is created again only if the restart takes time.
     if (comparison.kind != kLost && trial.stops && HasNewObject(trial.start, trial.faulted_next)) {
