@@ -263,7 +263,13 @@ void AddAlternativeStops(OperatorSystem& system, const sim::World& state,
     system.Execute(state, step, run);
     for (const auto& [label, crash_point] : crash_points.states) {
       engine::OtherStop* stop = description.add_stops();
-      stop->set_when(DescribeMoment(label, /*events=*/{}));
+      // The step's own request tells a renewal of the Lease from its acquisition.
+      std::vector<engine::Event> request;
+      for (const engine::Event& event : description.events()) {
+        if (!event.writes().empty() && label.find(event.writes(0)) != std::string::npos)
+          request = {event};
+      }
+      stop->set_when(DescribeMoment(label, request));
       stop->set_taken(description.stops_size() == static_cast<int>(entry.crash_point.ordinal));
       for (engine::NextPass& pass : system.DescribeProbe(crash_point))
         *stop->add_next() = std::move(pass);

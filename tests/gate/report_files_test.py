@@ -180,6 +180,14 @@ class TestPage:
         assert is_in_view()
         browser.page_width(chromium, 1400)
 
+    def test_a_step_and_its_crash_points_use_the_same_words(self, gate, chromium):
+        gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html")
+        for step, does in ((1, "takes the Lease"), (3, "renews the Lease")):
+            chromium.execute_script(f"choose('cause-1', {step})")
+            assert does in chromium.find_element("id", f"step-{step}").text
+            assert does in chromium.find_element("css selector", "button.stop").text
+
     def test_the_ground_truth_shows_repeated_sql(self, gate, chromium):
         gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")
