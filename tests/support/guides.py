@@ -7,9 +7,14 @@ import subprocess
 from support import TREE, programs
 
 
-def commands_of(page):
-    """Returns (command, quoted output) for each `$ COMMAND` in the page's indented blocks."""
+def commands_of(page, section=""):
+    """Returns (command, quoted output) for each `$ COMMAND` in the page's indented blocks.
+
+    `section` is the start of a second-level heading, and selects the text under it.
+    """
     text = (TREE / page).read_text("utf-8")
+    if section:
+        text, = (one for one in text.split("\n## ") if one.startswith(section))
     return [(command, re.sub(r"(?m)^    ", "", output).strip("\n")) for command, output in
             re.findall(r"(?m)^    \$ (.*)\n((?:    (?!\$ ).*\n|\n(?=    (?!\$ )))*)", text)]
 
@@ -29,12 +34,12 @@ def shows(output, quoted):
     return re.search("(?m)^" + pattern, comparable(output)) is not None
 
 
-def follow(page, stopgap, exit_codes, only=""):
+def follow(page, stopgap, exit_codes, only="", section=""):
     """Runs the page's commands in order, in the directory of the Program `stopgap`.
 
     `exit_codes` has one code for each command. `only` is a pattern that selects commands.
     """
-    commands = [one for one in commands_of(page) if re.search(only, one[0])]
+    commands = [one for one in commands_of(page, section) if re.search(only, one[0])]
     assert len(commands) == len(exit_codes), f"{page} has these commands: {commands}"
     for (command, quoted), code in zip(commands, exit_codes):
         called = command.split()[0]

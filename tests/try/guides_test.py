@@ -34,14 +34,20 @@ def project(directory):
         shutil.copy(TREE / "examples/controllers" / name, directory / "config")
 
 
-def test_the_tutorial_finds_and_fixes_a_bug(stopgap):
-    guides.follow(TUTORIAL, stopgap, [1, 0], only="--example")
+def with_the_bug(source, tutorial):
+    """Returns the controller's source with the tutorial's diff applied."""
+    for hunk in re.search(r"(?s)```diff\n(.*?)```", tutorial)[1].split("@@\n"):
+        old, new = ("".join(line[1:] for line in hunk.splitlines(keepends=True) if line[0] != other)
+                    for other in "+-")
+        assert source.count(old) == 1, old
+        source = source.replace(old, new)
+    return source
 
 
 @pytest.mark.nightly(stage="clients")
 @pytest.mark.installs("clients")
 @pytest.mark.usefixtures("network")
-def test_the_tutorial_tests_a_new_kubebuilder_project(stopgap, directory, monkeypatch):
+def test_the_tutorial_fixes_a_bug_in_a_new_kubebuilder_project(stopgap, directory, monkeypatch):
     monkeypatch.setenv("PATH", f"{TREE}/.stopgap/go/go/bin:{os.environ['PATH']}")
     monkeypatch.setenv("GOPATH", str(TREE / ".stopgap/go-path"))
     monkeypatch.setenv("GOCACHE", str(TREE / ".stopgap/go-cache"))
@@ -49,16 +55,26 @@ def test_the_tutorial_tests_a_new_kubebuilder_project(stopgap, directory, monkey
     text = (TREE / TUTORIAL).read_text("utf-8")
     for arguments in re.findall(r"(?m)^    kubebuilder (.*)", text.replace("\\\n", "")):
         subprocess.run(["go", "run", KUBEBUILDER, *arguments.split()], cwd=directory, check=True)
-    guides.follow(TUTORIAL, stopgap, [0], only="make manifests")
-    guides.follow(TUTORIAL, stopgap, [0], only="stopgap init")
+    guides.follow(TUTORIAL, stopgap, [0, 0], section="1.")
 
     shown = textwrap.dedent(re.search(r"(?m)^    build: .*\n(    .*\n)+", text)[0])
     settings = directory / "stopgap.yaml"
     assert guides.shows(settings.read_text(), shown), settings.read_text()
     change = re.search(r"(?m)^    ( +- patch: .*\n)", text)[1]
     settings.write_text(re.sub(r"(?m)(^      #.*\n)+", change, settings.read_text(), count=1))
-    guides.follow(TUTORIAL, stopgap, [0], only="stopgap check")
-    guides.follow(TUTORIAL, stopgap, [0], only="--max-runs")
+    guides.follow(TUTORIAL, stopgap, [0], section="2.")
+    guides.follow(TUTORIAL, stopgap, [0], section="3.")
+
+    controller = directory / "internal/controller/memcached_controller.go"
+    correct = controller.read_text()
+    controller.write_text(with_the_bug(correct, text))
+    guides.follow(TUTORIAL, stopgap, [1], section="4.")
+    guides.follow(TUTORIAL, stopgap, [1], section="5.")
+    controller.write_text(correct)
+    guides.follow(TUTORIAL, stopgap, [0], section="6.")
+    guides.follow(TUTORIAL, stopgap, [0], section="7.")
+    controller.write_text(with_the_bug(correct, text))
+    stopgap.report(1, "replay stopgap-regressions")
 
 
 def test_a_finding_reads_as_in_the_guide(stopgap):
