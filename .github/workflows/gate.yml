@@ -59,7 +59,7 @@ jobs:
         run: |
           chmod +x stopgap-gate
           read -ra flags <<<"$FLAGS"
-          ./stopgap-gate gate "${flags[@]}" --shard "$SHARD/$SHARDS" --parallel "$(nproc)" \
+          ./stopgap-gate gate "${flags[@]}" --shard "$SHARD/$SHARDS" \
             --json "shard-$SHARD.json" || test -s "shard-$SHARD.json"
         shell: bash
       - uses: actions/upload-artifact@v7

@@ -4,7 +4,7 @@
 // A change can renumber the requests of a pass, or add or save a pass. The saved step then meets
 // another point of the lifecycle, where it may miss a bug that is still there.
 //
-// See: docs/gate/reports.md#replay.
+// See: docs/gate/reference.md#replay.
 
 #ifndef MODEL_SEARCH_NEARBY_SCHEDULES_H_
 #define MODEL_SEARCH_NEARBY_SCHEDULES_H_
