@@ -492,10 +492,10 @@ EndComparison LostWrites::Compare(Trial trial) {
       trial.faulted_next.truth.rejections.size() > reference.next.truth.rejections.size();
   // A stop also drops the paused call of another entry point, whose sender may have given up.
   const bool drops_a_call =
-      trial.stops &&
-      absl::c_any_of(state.processes[move.step.id.process].work, [](const sim::Work& work) {
-        return work.paused != nullptr && !work.Reconciles();
-      });
+      trial.stops && absl::c_any_of(trial.start.processes[trial.faulted.trace.id.process].work,
+                                    [](const sim::Work& work) {
+                                      return work.paused != nullptr && !work.Reconciles();
+                                    });
   EndComparison comparison = {kNotComparable};
   if (!is_paused && !drops_a_call && !trial.faulted.trace.resumed && !keeps_failing) {
     comparison = CompareRuns(trial);
