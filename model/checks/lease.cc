@@ -348,6 +348,7 @@ void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
       // A refusal does not suggest another holder, and must not block an outcome.
       unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone &&
                     write.fault != WriteFault::kRefused;
+      if (unconfirmed) findings.At(write.position).Premise();
     } else if (unconfirmed && write.stored) {
       findings.At(write.position).Violate([&] {
         return absl::StrCat(api::ShortName(write.trace.resource), ": wrote ",

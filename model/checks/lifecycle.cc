@@ -74,8 +74,7 @@ void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
 void DeletionStartsNoJob(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request)) return;
   const ResourceView owner = context.Resource();
-  if (owner.key != nullptr && !IsDeleting(owner)) return;
-  findings.Violate([&] {
+  findings.Expect(owner.key != nullptr && !IsDeleting(owner), [&] {
     return absl::StrCat(context.Name(), ": a Job was admitted after its owner's deletion began");
   });
 }
@@ -370,13 +369,10 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
 }
 
 void NewerStateIsUntouched(const CheckContext& context, Findings& findings) {
-  if (StartsNewer(context.trace) && HasSeenTheResource(context)) {
-    findings.Violate([&] {
-      return absl::StrCat(context.Name(), ": a write to ",
-                          api::ShortName(context.write.request.key),
-                          " although its state was written by a newer manager");
-    });
-  }
+  findings.Expect(!StartsNewer(context.trace) || !HasSeenTheResource(context), [&] {
+    return absl::StrCat(context.Name(), ": a write to ", api::ShortName(context.write.request.key),
+                        " although its state was written by a newer manager");
+  });
 }
 
 // A manager that cannot read a resource must not replace the one that can.

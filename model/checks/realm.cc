@@ -212,10 +212,10 @@ void RealmsHaveDifferentDigests(const sim::World& world, Findings& findings) {
     if (operation.coordination_digest.empty() || operation.realm.empty()) continue;
     const auto [known, fresh] =
         realm_of_digest.emplace(operation.coordination_digest, operation.realm);
-    if (fresh || known->second == operation.realm) continue;
-    findings.Violate([&, &known = known, &one = operation] {
-      return absl::StrCat("two realms have one digest: ", known->second, " and ", one.realm);
-    });
+    findings.Expect(
+        fresh || known->second == operation.realm, [&, &known = known, &one = operation] {
+          return absl::StrCat("two realms have one digest: ", known->second, " and ", one.realm);
+        });
   }
 }
 

@@ -334,11 +334,9 @@ void OpenApplyBlocksDispatch(const CheckContext& context, Findings& findings) {
   const OperationTruth* created = OperationOfJob(context.world, context.write.request.key.name);
   if (created == nullptr || !created->mutating) return;
   for (const auto& [id, other] : context.world.truth.operations) {
-    if (id == created->id || !other.mutating || other.resource_uid != created->resource_uid)
-      continue;
+    if (!other.mutating || other.resource_uid != created->resource_uid) continue;
     const bool dispatched = other.marked || other.created != Count::kNone;
-    if (!dispatched || !other.open) continue;
-    findings.Through(nullptr).Violate([&, id = id] {
+    findings.Through(nullptr).Expect(id == created->id || !dispatched || !other.open, [&, id = id] {
       return absl::StrCat(context.Name(), ": an Apply is dispatched while ", id,
                           " has no settled account");
     });

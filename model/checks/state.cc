@@ -29,8 +29,8 @@ void NamesNeverRepeat(const sim::World& world, Findings& findings) {
   std::set<absl::string_view> names;
   for (const auto& [id, operation] : world.truth.operations) {
     for (const std::string& name : operation.job_names) {
-      if (names.insert(name).second) continue;
-      findings.Violate([] { return std::string("two attempts reserved one Job name"); });
+      findings.Expect(names.insert(name).second,
+                      [] { return std::string("two attempts reserved one Job name"); });
     }
   }
 }

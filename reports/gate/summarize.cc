@@ -197,6 +197,10 @@ void TotalHooks(int number, GateReport& report) {
     for (int at = 0; at < counts.size(); ++at)
       total.set_hook_premises(at, total.hook_premises(at) + counts[at]);
   }
+  for (int at = 0; total.premises() > 0 && at < total.hook_premises_size(); ++at) {
+    if (total.hook_premises(at) == 0)
+      report.add_vacuous(absl::StrCat("the hook ", names[at], " of ", info.name));
+  }
 }
 
 NewWriteReport ToProto(const model::NewWrite& write) {
