@@ -101,13 +101,13 @@ absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::stri
   if (HasScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
   RETURN_IF_ERROR(CheckRegularFile(flags.file, "a schedule"));
   if (IsScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
+  // Do not build the gate only to reject a file, which may also be a damaged one of `try`.
+  RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
   if (!flags.more_files.empty())
     return base::UsageError(flags.more_files[0],
                             ": only schedules of `try` can be replayed together");
   if (flags.trust || flags.NamesProject())
     return base::UsageError(flags.file, ": only a schedule of `try` takes a project or --trust");
-  // Do not build the gate only to reject a file.
-  RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
   if (!flags.blame.empty()) return ExecuteBlame(flags);
   if (flags.debug) return ExecuteDebugger(arguments);
   return Execute(flags.live ? Program::kLive : Program::kGate, arguments);

@@ -152,6 +152,11 @@ TEST(ScheduleTest, ReadsAFileAsWindowsSavesIt) {
             ParseSchedule(kExampleText, "f").value().schedule);
 }
 
+TEST(ScheduleTest, ACommentEndsAtACarriageReturn) {
+  const std::string saved = "# A comment.\r" + absl::StrReplaceAll(kExampleText, {{"\n", "\r"}});
+  EXPECT_EQ(ErrorOf(saved), "");
+}
+
 TEST(ScheduleTest, RejectsOversizedInput) {
   EXPECT_EQ(ErrorOf(std::string(kScheduleBytesMax + 1, 'x')),
             "f:1: expected at most 1048576 bytes");

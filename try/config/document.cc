@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
@@ -203,6 +204,9 @@ absl::StatusOr<Yaml> AsKubectlReads(const YAML::Node& mapping) {
 absl::StatusOr<Document> ParseDocument(const std::string& text, const std::string& file) {
   if (text.size() > kProjectBytesMax)
     return base::UsageError(file, ":1: larger than the limit of 1 MiB");
+  // yaml-cpp would take such a file for one line.
+  if (absl::StrContains(text, '\r') && !absl::StrContains(text, '\n'))
+    return base::UsageError(file, ":1: the lines end with CR; save the file with LF or CRLF");
   try {  // NOLINT(exceptions): yaml-cpp reports errors by throwing.
     CheckLimits(text);
     std::vector<YAML::Node> nodes;

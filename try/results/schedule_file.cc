@@ -41,6 +41,13 @@ std::string ScheduleHeader() {
                       "\n# proto-message: ", Schedule::descriptor()->full_name(), "\n");
 }
 
+bool HasScheduleHeader(const std::string& text) {
+  const auto without_blanks = [](const std::string& lines) {
+    return absl::StrReplaceAll(lines, {{" ", ""}, {"\t", ""}});
+  };
+  return without_blanks(text).starts_with(without_blanks(ScheduleHeader()));
+}
+
 std::string PrintFields(const Schedule& schedule) {
   std::string text;
   const bool is_printed = TextFormat::PrintToString(schedule, &text);
@@ -182,7 +189,7 @@ void UpgradeRules(config::Campaign& campaign) {
 absl::StatusOr<Schedule> ParseWithLocations(const std::string& saved, const std::string& file,
                                             TextFormat::ParseInfoTree& locations) {
   const std::string text = engine::PlainText(saved);
-  if (!text.starts_with(ScheduleHeader())) {
+  if (!HasScheduleHeader(text)) {
     return ErrorAtLine(file, 1,
                        absl::StrCat("expected the two header lines of a schedule of `try`; see ",
                                     Schedule::descriptor()->file()->name()));

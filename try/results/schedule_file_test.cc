@@ -62,11 +62,13 @@ TEST(ScheduleFileTest, DropsTheValuesOfRulesThatAreGone) {
   EXPECT_THAT(campaign.rules(0).match().when(), testing::ElementsAre("varies"));
 }
 
-TEST(ScheduleFileTest, IsNotEditedBySavingItOnWindows) {
-  const std::string text =
-      absl::StrReplaceAll(FormatSchedule(ExampleSchedule(), Environment({})), {{"\n", "\r\n"}});
-  const std::string saved = "\xEF\xBB\xBF" + text.substr(0, text.size() - 2);
-  EXPECT_FALSE(ParseSchedule(saved, "f").value().is_edited);
+TEST(ScheduleFileTest, IsNotEditedBySavingItWithOtherLineEnds) {
+  for (const std::string end : {"\r\n", "\r", " \t\n"}) {
+    const std::string text =
+        absl::StrReplaceAll(FormatSchedule(ExampleSchedule(), Environment({})), {{"\n", end}});
+    const std::string saved = "\xEF\xBB\xBF" + text.substr(0, text.size() - end.size());
+    EXPECT_FALSE(ParseSchedule(saved, "f").value().is_edited);
+  }
 }
 
 TEST(ScheduleFileTest, NoticesAnEditedValueButNotAComment) {
