@@ -2,7 +2,7 @@
 # request, and with all runs each night.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
-# `install`, the job also needs kustomize or Helm on PATH.
+# `install.kustomize`, the job also needs kustomize on PATH.
 # Replace OWNER and COMMIT with those of Stopgap's repository. The first job builds Stopgap, and
 # later jobs take it from the cache. Once there is a release, use its tag instead of a commit.
 name: crash-test

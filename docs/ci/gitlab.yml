@@ -2,7 +2,7 @@
 # request, and with all runs each night. Add a nightly pipeline schedule to the project for that.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
-# `install`, the job also needs kustomize or Helm on PATH.
+# `install.kustomize`, the job also needs kustomize on PATH.
 # Set the project variables STOPGAP_REPOSITORY, a Git URL, and STOPGAP_COMMIT. The first job builds
 # Stopgap, and later jobs take it from the cache.
 crash-test:

@@ -34,7 +34,7 @@ def test_large(): pass
 @pytest.mark.go_package(path="try/sandbox")
 def test_package(go_test): go_test()
 """
-GO_PROGRAMS = ["sandbox", "example-controllers"]
+GO_PROGRAMS = ["sandbox", "example-controllers", "chart-renderer"]
 
 
 @pytest.fixture(autouse=True)

@@ -65,11 +65,11 @@ class TestComponent:
         assert "postgresql" in host.calls("apt-get")[-1]
 
     def test_a_tool_that_cannot_be_installed_is_taken_from_the_path(self, host):
-        host.write("helm-checksum", "00")
+        host.write("kustomize-checksum", "00")
         host.write("checksum", "00")
-        host.add_fake("helm", "")
-        printed = host.run_script("tools/setup/component", "helm").out
-        assert printed == os.path.join(host.tmp, "bin/helm")
+        host.add_fake("kustomize", "")
+        printed = host.run_script("tools/setup/component", "kustomize").out
+        assert printed == os.path.join(host.tmp, "bin/kustomize")
 
     def test_a_wrong_checksum_installs_nothing(self, host):
         host.write("checksum", "00")

@@ -134,6 +134,15 @@ class TestReading:
         launcher = Program(stopgap_program, scripted.directory, **scripted.variables,
                            STOPGAP_TRY=scripted.path)
         assert "reproduced exactly" in launcher.run(1, "replay", "s", "--trust")
+        write(scripted.directory, {"s": saved_forms(schedule)["utf-16"]})
+        assert "s:1: expected UTF-8" in launcher.run(2, "replay", "s", "--trust")
+
+    def test_lines_that_end_with_cr_are_named(self, scripted):
+        write(scripted.directory, {"sample": f"{widget('a')}---\n{widget('b')}".replace("\n", "\r"),
+                                   "crd.yaml": CRD})
+        assert "end lines with LF" in scripted.run(2, "init", "sample", "--", "good")
+        write(scripted.directory, {"stopgap.yaml": f"# Ours.\n{GOOD}".replace("\n", "\r")})
+        assert "stopgap.yaml:1: the lines end with CR" in scripted.run(2, "try")
 
 
 def refusal(stopgap, *arguments):
@@ -248,7 +257,7 @@ class TestHelm:
             "stopgap.yaml": self.CHART["stopgap.yaml"] + "crds: [monitors.yaml]"})
         for kind, is_served in (("policy/v1/PodDisruptionBudget", True),
                                 ("example.dev/v1/Widget", True), ("example.dev/v1/Monitor", True),
-                                ("example.dev/v1/Absent", False)):
+                                ("example.dev/v1/Absent", False), ("policy/v1beta1", False)):
             write(directory, {"chart/templates/needs.yaml": (
                 f'{{{{ fail (print "has " (.Capabilities.APIVersions.Has "{kind}")) }}}}')})
             assert f"has {str(is_served).lower()}" in scripted.run(2, "try")
@@ -262,15 +271,15 @@ class TestHelm:
         run_shard(1)
         run_shard(2)
         scripted.run(0, "merge", "1.json", "2.json")
-        write(directory, {"chart/values.yaml": "a: b"})
+        write(directory, {"chart/templates/b.yaml": widget("b", "a: 1")})
         run_shard(2)
         assert "manifests" in scripted.run(2, "merge", "1.json", "2.json")
 
-    def test_generated_values_last_until_the_chart_changes(self, real, directory):
-        def password():
+    def test_a_controller_gets_the_same_password_on_each_machine(self, real, directory):
+        def password(machine):
             done = real.call("check", "--horizon=1s", "--", "sh", "-c",
                       "sed 's/./& /g' /login/key; echo; exec sleep infinity",
-                      XDG_CACHE_HOME=directory / "c")
+                      XDG_CACHE_HOME=directory / machine)
             assert "reference." in done.stderr, done.stderr
             return re.search(r"(?m)^(\w ){21}$",
                              (directory / "schedules/latest/reference.log").read_text())[0]
@@ -283,7 +292,39 @@ class TestHelm:
                          "containers": [{"name": "a", "image": "a", "volumeMounts": [
                              {"name": "v", "mountPath": "/login"}]}]}}}}, indent=1)})
         write(directory, {"stopgap.yaml": self.CHART["stopgap.yaml"] + "service-account: none"})
-        first = password()
-        assert password() == first
-        write(directory, {"chart/dashboards/a.json": "{}"})
-        assert password() != first
+        assert password("a") == password("b")
+
+    def test_the_objects_are_those_that_helm_renders(self, scripted, directory):
+        def config_map(name, data="", annotations=""):
+            return (f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\n"
+                    f"  annotations: {{ {annotations} }}\ndata: {{ {data} }}\n")
+
+        everything = config_map("'{{ .Chart.Name }}'", "a: {{ list .Values .Release "
+                                ".Capabilities.KubeVersion.Version | toJson | quote }}")
+        write(directory, {
+            "chart/Chart.yaml": """{apiVersion: v2, name: tasks, version: 1.0.0, dependencies: [
+                {name: part, version: 1.0.0, alias: used},
+                {name: part, version: 1.0.0, alias: unused, condition: unused.enabled}]}""",
+            "chart/values.yaml": "unused: {enabled: false}\nglobal: {g: 1}\na: 1\nb: {c: 2, d: 3}",
+            "chart/crds/widgets.yaml": CRD,
+            "chart/charts/part/Chart.yaml": "{apiVersion: v2, name: part, version: 1.0.0}",
+            "chart/charts/part/templates/a.yaml": everything,
+            "chart/templates/NOTES.txt": "Not: YAML: at all",
+            "chart/templates/_helpers.tpl": '{{ define "n" }}n-{{ .Release.Name }}{{ end }}',
+            "chart/templates/a.yaml": "---\n".join((
+                widget("'{{ include \"n\" . }}'", "a: 1\n"), everything,
+                config_map("hook", annotations="helm.sh/hook: pre-install"),
+                config_map("test", annotations="helm.sh/hook: test"))),
+            "1.yaml": "{a: null, b: {c: off}, e: [1, 2]}", "2.yaml": "b: {f: 12345678}",
+            "stopgap.yaml": GOOD + "namespace: own\ninstall: {helm: chart, release: r, "
+                                   "values: [1.yaml, 2.yaml], set: ['e[1]=x,used.h=true']}"})
+        write(directory, {"spy": f"#!/bin/sh\n'{TREE}/.stopgap/chart-renderer' \"$@\" | tee ours"})
+        (directory / "spy").chmod(0o755)
+        scripted.call("check", STOPGAP_CHART_RENDERER=directory / "spy")
+        (directory / "theirs").write_bytes(subprocess.check_output(
+            [TREE / ".stopgap/helm/bin/helm", "template", "r", "chart", "--include-crds",
+             "--skip-tests", "--namespace=own", "--kube-version=1.34.0", "--values=1.yaml,2.yaml",
+             "--set=e[1]=x,used.h=true"], cwd=directory))
+        theirs = as_kubectl_reads(directory / "theirs")
+        assert len(theirs) == 5
+        assert as_kubectl_reads(directory / "ours") == theirs

@@ -14,9 +14,6 @@ namespace try_::config {
 // Runs a shell command with its output on standard error, and returns whether it succeeded.
 bool RunShell(const std::string& command);
 
-// Returns a digest of a chart's sources and values. Its rendering may differ each time.
-std::string IdentityOfChart(const Install& install);
-
 struct Bundle {
   std::vector<std::string> paths;  // Files or directories.
   std::string title;               // If set, replaces the files' names in messages.
@@ -24,8 +21,8 @@ struct Bundle {
 };
 
 // Returns the bundle of the key `install`; empty if there is none. Rendered manifests are written
-// into `directory`. In a source checkout, the pinned tool is installed on first use; otherwise it
-// must be on PATH. Errors: InvalidArgument with the place in `file` and the tool's message.
+// into `directory`. In a source checkout, the pinned kustomize is installed on first use; otherwise
+// it must be on PATH. Errors: InvalidArgument with the place in `file` and the tool's message.
 absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directory);
 
 }  // namespace try_::config

@@ -19,7 +19,6 @@
 #include "base/sha256.h"
 #include "reports/merge.h"
 #include "reports/result.h"
-#include "try/config/bundle.h"
 #include "try/config/edit.h"
 #include "try/config/file.h"
 #include "try/results/acceptance.h"
@@ -189,10 +188,8 @@ void DescribeShard(const SearchView& search, const Environment& environment,
   uninstalled.clear_install();  // The bundle counts instead.
   for (const std::string& path : config::PathsIn(uninstalled))
     manifests += ManifestIdentity(path) + "\n";
-  for (const std::string& path : search.session.options().pool.open.bundle()) {
-    const config::Install& install = campaign.install();
-    manifests += install.has_helm() ? config::IdentityOfChart(install) : ManifestIdentity(path);
-  }
+  for (const std::string& path : search.session.options().pool.open.bundle())
+    manifests += ManifestIdentity(path);
   reports::AddInput("controller", base::Sha256Hex(programs), shard);
   reports::AddInput("manifests", base::Sha256Hex(manifests), shard);
   reports::AddInput("API server version", search.session.opened().version(), shard);

@@ -36,13 +36,9 @@ func main() {
 	forward := flag.Bool("forward", false, "only relay connections from the host to a paused sandbox")
 	source := flag.String("image", "", "only fetch this image, a config.Image in JSON")
 	decoded := flag.String("decode", "", "only print standard input as JSON; errors give it this name")
-	version := flag.String("api-versions", "", "only print the kinds of this Kubernetes version and of the CRDs in the arguments")
 	flag.Parse()
 	if *decoded != "" {
 		os.Exit(printDecoded(*decoded))
-	}
-	if *version != "" {
-		os.Exit(printAPIVersions(*version, flag.Args()))
 	}
 	if *source != "" {
 		os.Exit(fetchImage(*source))

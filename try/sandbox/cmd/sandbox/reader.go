@@ -5,15 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"strings"
 
 	"stopgap.dev/sandbox/internal/run/decode"
-	"stopgap.dev/sandbox/internal/run/manifest"
 )
 
-// These serve try/config/reader.h. Each prints lines or an error to standard output, and returns the exit code.
-
-// printDecoded prints each value of standard input as JSON. Errors call the input title.
+// printDecoded serves try/config/reader.h. It prints each value of standard input as JSON, or an error
+// that calls the input title, and returns the exit code.
 func printDecoded(title string) int {
 	values, problem := decode.Values(decode.Stream(os.Stdin))
 	if problem != nil {
@@ -28,15 +25,5 @@ func printDecoded(title string) int {
 		}
 		fmt.Println(&line)
 	}
-	return 0
-}
-
-func printAPIVersions(version string, crds []string) int {
-	names, err := manifest.APIVersions(version, crds)
-	if err != nil {
-		fmt.Println(err)
-		return 1
-	}
-	fmt.Println(strings.Join(names, "\n"))
 	return 0
 }

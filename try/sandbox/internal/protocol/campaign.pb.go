@@ -1296,7 +1296,7 @@ type Install_Kustomize struct {
 }
 
 type Install_Helm struct {
-	// A chart's directory or archive, for `helm template`.
+	// A chart's directory or archive, which is rendered as `helm install` would render it.
 	Helm string `protobuf:"bytes,2,opt,name=helm,oneof"`
 }
 

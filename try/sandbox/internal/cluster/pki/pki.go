@@ -103,7 +103,7 @@ func (a *Authority) ServerConfig(names ...string) (func() *tls.Config, error) {
 	return func() *tls.Config {
 		return &tls.Config{
 			Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"},
-			Rand:             steadyReader{mathrand.NewChaCha8(sha256.Sum256(key))},
+			Rand:             Steady(mathrand.NewChaCha8(sha256.Sum256(key))),
 			CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256}, // ML-KEM ignores Rand
 			// Tickets contain the real time, and small records only cost system calls.
 			SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
@@ -111,7 +111,9 @@ func (a *Authority) ServerConfig(names ...string) (func() *tls.Config, error) {
 	}, nil
 }
 
-// steadyReader ignores the single byte that Go's cryptography reads at random.
+// Steady returns a reader that ignores the single byte that Go's cryptography reads at random.
+func Steady(source io.Reader) io.Reader { return steadyReader{source} }
+
 type steadyReader struct{ io.Reader }
 
 func (r steadyReader) Read(b []byte) (int, error) {
@@ -135,8 +137,8 @@ func (a *Authority) keyFor(template *x509.Certificate) (signer, error) {
 	return signer{private}, err
 }
 
-// endOfValidity is far away, because the users of certificates and tokens run on virtual time.
-var endOfValidity = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+// EndOfValidity is far away, because the users of certificates and tokens run on virtual time.
+var EndOfValidity = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // issue signs a certificate.
 func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, err error) {
@@ -150,7 +152,7 @@ func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, 
 	serial := sha256.Sum256(key)
 	template.SerialNumber = new(big.Int).SetBytes(serial[:16])
 	template.NotBefore = time.Unix(0, 0)
-	template.NotAfter = endOfValidity
+	template.NotAfter = EndOfValidity
 	certificate, err = x509.CreateCertificate(nil, template, a.parsed, private.Public(), a.signer)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: key}), err
 }

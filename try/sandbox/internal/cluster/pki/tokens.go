@@ -66,7 +66,7 @@ func (a *Authority) PodToken(b Binding, audience string, issued time.Time) strin
 	header := fmt.Appendf(nil, `{"alg":"ES256","kid":%q}`, encoding.EncodeToString(keyID[:]))
 	payload, _ := json.Marshal(claims{ // it has only strings and numbers
 		Audiences: []string{cmp.Or(audience, Issuer)},
-		Expiry:    endOfValidity.Unix(),
+		Expiry:    EndOfValidity.Unix(),
 		IssuedAt:  issued.Unix(),
 		Issuer:    Issuer,
 		ID:        uuid.NewSHA1(uuid.Nil, []byte(b.Pod.UID+audience)).String(),

@@ -3,7 +3,6 @@ package manifest
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -170,24 +169,6 @@ func TestOnlyHooksThatOutlastAnInstallAreApplied(t *testing.T) {
 		in, err := ReadInput(&protocol.OpenRequest{Bundle: []string{root + "/all.yaml"}, Campaign: &protocol.Campaign{}})
 		if err != nil || len(in.Objects) != want {
 			t.Errorf("%s: got %v and the error %v, want %d objects", annotations, in, err, want)
-		}
-	}
-}
-
-func TestAPIVersionsFollowTheServerAndTheCRDs(t *testing.T) {
-	root := writeFiles(t, map[string]string{"crd.yaml": strings.Replace(definition, "[]", "[{name: v1, served: true}, {name: v0}]", 1)})
-	for version, wanted := range map[string]map[string]bool{
-		"1.21": {"v1/Secret": true, "policy/v1beta1/PodDisruptionBudget": true, "autoscaling/v2/HorizontalPodAutoscaler": false},
-		"1.34": {
-			"policy/v1/PodDisruptionBudget": true, "policy/v1beta1/PodDisruptionBudget": false, "resource.k8s.io/v1beta2": false,
-			"example.dev/v1/Task": true, "example.dev/v0": false,
-		},
-	} {
-		names, err := APIVersions(version, []string{root})
-		for name, want := range wanted {
-			if got := slices.Contains(names, name); got != want {
-				t.Errorf("%s has %s: got %t and the error %v, want %t", version, name, got, err, want)
-			}
 		}
 	}
 }

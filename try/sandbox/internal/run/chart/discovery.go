@@ -1,4 +1,4 @@
-package manifest
+package chart
 
 import (
 	"fmt"
@@ -9,13 +9,20 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// APIVersions returns what Helm discovers in a cluster of a version such as "1.34", with the CRDs in
-// paths: each GROUP/VERSION and GROUP/VERSION/KIND, sorted. A chart is rendered before a server runs.
-func APIVersions(version string, paths []string) ([]string, error) {
+// withoutResource has the kinds of client-go's objects that a server does not list in their own group.
+var withoutResource = []string{"Eviction", "PodStatusResult", "RangeAllocation", "Scale", "TokenRequest"}
+
+// subresources has their kinds, which a server lists in the group of their parent.
+var subresources = []string{
+	"apps/v1/Scale", "v1/Eviction", "v1/NodeProxyOptions", "v1/PodAttachOptions", "v1/PodExecOptions", "v1/PodPortForwardOptions",
+	"v1/PodProxyOptions", "v1/Scale", "v1/ServiceProxyOptions", "v1/TokenRequest",
+}
+
+// apiVersions returns what Helm discovers in a cluster of a version such as "1.34" with crds: each
+// GROUP/VERSION and GROUP/VERSION/KIND, sorted. A chart is rendered before a server runs.
+func apiVersions(version string, crds []*unstructured.Unstructured) ([]string, error) {
 	var minor int
 	if _, err := fmt.Sscanf(version, "1.%d", &minor); err != nil {
 		return nil, fmt.Errorf("%q is no version of Kubernetes", version)
@@ -25,18 +32,15 @@ func APIVersions(version string, paths []string) ([]string, error) {
 		{Group: "apiregistration.k8s.io", Version: "v1", Kind: "APIService"},
 	}
 	for kind, goType := range scheme.Scheme.AllKnownTypes() {
-		if _, isResource := goType.FieldByName("ObjectMeta"); isResource && isServed(kind, reflect.New(goType).Interface(), minor) {
+		_, isObject := goType.FieldByName("ObjectMeta")
+		if isObject && !slices.Contains(withoutResource, kind.Kind) && isServed(kind, reflect.New(goType).Interface(), minor) {
 			kinds = append(kinds, kind)
 		}
 	}
-	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: paths}})
-	if err != nil {
-		return nil, err
-	}
-	for _, crd := range in.CRDObjects() {
+	for _, crd := range crds {
 		kinds = append(kinds, servedKindsOf(crd)...)
 	}
-	var names []string
+	names := slices.Clone(subresources)
 	for _, kind := range kinds {
 		names = append(names, kind.GroupVersion().String(), kind.GroupVersion().String()+"/"+kind.Kind)
 	}

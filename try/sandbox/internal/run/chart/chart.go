@@ -1,0 +1,188 @@
+// Package chart renders a Helm chart with Helm's engine, as `helm install` would in a new cluster.
+// The same inputs give the same bytes on every machine.
+//
+// Helm adds kinds to client-go's global scheme, and Render replaces the global sources of random
+// numbers. So the sandbox must not import this package.
+package chart
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	commonutil "helm.sh/helm/v4/pkg/chart/common/util"
+	helm "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+	"helm.sh/helm/v4/pkg/engine"
+	release "helm.sh/helm/v4/pkg/release/v1"
+	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+	"helm.sh/helm/v4/pkg/strvals"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/decode"
+	"stopgap.dev/sandbox/internal/run/manifest"
+)
+
+// Options are the inputs of Render.
+type Options struct {
+	Path               string // of a directory or an archive
+	Release, Namespace string
+	Values, Set        []string  // as Helm's flags
+	Kubernetes         string    // the server's version, such as "1.34"
+	ClaimedVersion     string    // the version that the chart sees
+	CRDs               []string  // files and directories that are installed before the chart
+	Now                time.Time // the time of the install
+	HasRealClock       bool      // the time of the runs is unknown, so certificates are always valid
+	Warnings           io.Writer // receives lines
+}
+
+// Render returns the chart's CRDs, its objects and its hooks, without tests.
+func Render(o Options) ([]byte, error) {
+	if err := chartutil.ValidateReleaseName(o.Release); err != nil {
+		return nil, fmt.Errorf("the release %q: %w", o.Release, err)
+	}
+	values, err := valuesOf(o)
+	if err != nil {
+		return nil, err
+	}
+	chart, err := load(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := chartutil.ProcessDependencies(chart, values); err != nil {
+		return nil, err
+	}
+	crds := chart.CRDObjects() // of the enabled subcharts, which come in the order of a map
+	slices.SortFunc(crds, func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) })
+	capabilities, err := capabilitiesFor(chart, crds, o)
+	if err != nil {
+		return nil, err
+	}
+	install := common.ReleaseOptions{Name: o.Release, Namespace: o.Namespace, Revision: 1, IsInstall: true}
+	top, err := commonutil.ToRenderValues(chart, values, install, capabilities)
+	if err != nil {
+		return nil, err
+	}
+	files, err := engine.Engine{CustomTemplateFuncs: repeatableFunctions(o)}.Render(chart, top)
+	if err != nil {
+		return nil, err
+	}
+	return bundleOf(crds, files)
+}
+
+func valuesOf(o Options) (map[string]any, error) {
+	all := map[string]any{}
+	for _, path := range o.Values {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		values, err := loader.LoadValues(decode.AsUTF8(bytes.NewReader(text)))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		all = loader.MergeMaps(all, values)
+	}
+	for _, pair := range o.Set {
+		if err := strvals.ParseInto(pair, all); err != nil {
+			return nil, fmt.Errorf("set: %w", err)
+		}
+	}
+	return all, nil
+}
+
+// load adds the local subcharts that charts/ lacks, and omits the remote ones. Helm would ask for
+// `helm dependency build`, which needs the network.
+func load(o Options) (*helm.Chart, error) {
+	chart, err := loader.Load(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	if chart.Metadata.Type == "library" {
+		return nil, errors.New("a library chart cannot be installed")
+	}
+	var kept []*helm.Dependency
+	for _, wanted := range chart.Metadata.Dependencies {
+		path, isLocal := strings.CutPrefix(wanted.Repository, "file://")
+		switch {
+		case slices.ContainsFunc(chart.Dependencies(), func(c *helm.Chart) bool { return c.Name() == wanted.Name }):
+		case isLocal:
+			if !filepath.IsAbs(path) {
+				path = filepath.Join(o.Path, path)
+			}
+			subchart, err := loader.Load(path)
+			if err != nil {
+				return nil, fmt.Errorf("the subchart %s: %w", wanted.Name, err)
+			}
+			chart.AddDependency(subchart)
+		default:
+			fmt.Fprintf(o.Warnings, "skipped the subchart %s; `helm dependency build` downloads it\n", wanted.Name)
+			continue
+		}
+		kept = append(kept, wanted)
+	}
+	chart.Metadata.Dependencies = kept
+	return chart, nil
+}
+
+// capabilitiesFor describes the cluster after Helm has installed the chart's CRDs.
+func capabilitiesFor(chart *helm.Chart, own []helm.CRD, o Options) (*common.Capabilities, error) {
+	version, err := common.ParseKubeVersion(o.ClaimedVersion)
+	if err != nil {
+		return nil, err
+	}
+	if wanted := chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, version.String()) {
+		return nil, fmt.Errorf("the chart's kubeVersion is %s, which excludes %s", wanted, version)
+	}
+	installed, err := manifest.ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: o.CRDs}})
+	if err != nil {
+		return nil, err
+	}
+	crds := installed.CRDObjects()
+	for _, file := range own {
+		values, problem := decode.Values(decode.Stream(bytes.NewReader(file.File.Data)))
+		if problem != nil {
+			return nil, errors.New(problem.In(file.Filename))
+		}
+		for _, value := range values {
+			if crd := new(unstructured.Unstructured); crd.UnmarshalJSON(value) == nil { // the sandbox reports any other value
+				crds = append(crds, crd)
+			}
+		}
+	}
+	names, err := apiVersions(o.Kubernetes, crds)
+	return &common.Capabilities{KubeVersion: *version, APIVersions: names, HelmVersion: common.DefaultCapabilities.HelmVersion}, err
+}
+
+// bundleOf joins the rendered files in the order of `helm template`.
+func bundleOf(crds []helm.CRD, files map[string]string) ([]byte, error) {
+	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "NOTES.txt") })
+	hooks, objects, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
+	if err != nil {
+		return nil, err
+	}
+	var bundle []byte
+	add := func(source, text string) { bundle = fmt.Appendf(bundle, "---\n# Source: %s\n%s\n", source, text) }
+	for _, crd := range crds {
+		add(crd.Filename, string(crd.File.Data))
+	}
+	for _, object := range objects {
+		add(object.Name, object.Content)
+	}
+	for _, hook := range hooks {
+		if slices.ContainsFunc(hook.Events, func(event release.HookEvent) bool { return event != release.HookTest }) {
+			add(hook.Path, hook.Manifest)
+		}
+	}
+	return bundle, nil
+}
