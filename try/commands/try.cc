@@ -38,7 +38,8 @@ std::vector<size_t> RunsOfPlan(size_t plan, const std::vector<RunIndex>& order, 
 
 // Executes the reference runs of each workload, and plans the faults of those that succeed. Both
 // happen in one turn, because each change of the workload takes a new set-up.
-absl::StatusOr<Trials> PlanWorkloads(TriggersByWorkload regressions, Tester& tester) {
+absl::StatusOr<Trials> PlanWorkloads(TriggersByWorkload regressions, const TryOptions& options,
+                                     Tester& tester) {
   const std::vector<config::Workload>& workloads = tester.project().workloads();
   Trials trials;
   for (const config::Workload& workload : workloads) {
@@ -47,6 +48,11 @@ absl::StatusOr<Trials> PlanWorkloads(TriggersByWorkload regressions, Tester& tes
     Trial& trial = *trials.back();
     tester.RunReference(trial);
     if (trial.reference.status.ok()) {
+      if (options.runs_max) {
+        trial.reference.oracle->LimitExperiments(
+            std::max<size_t>(*options.runs_max, workload.campaign.judging_runs_max()),
+            trial.session.pool());
+      }
       trial.executor.emplace(Plan(trial.reference, trial.session), trial.reference, trial.session);
       ClearProgress();
     }
@@ -141,7 +147,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   tester.progress().SaveBugsTo(files);
   if (project.workloads().size() > 1) tester.progress().NameWorkloads();
 
-  ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), tester));
+  ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), options, tester));
   const std::vector<Trial*> planned = PlannedAmong(trials);
   const std::vector<RunIndex> order = QueueRuns(planned, options, tester.progress());
   TakeTurns(planned, order);

@@ -16,9 +16,8 @@
 
 #include "try/oracles/experiments/bookkeeping.h"
 #include "try/oracles/experiments/clock.h"
-#include "try/oracles/experiments/leftovers.h"
+#include "try/oracles/experiments/examinations.h"
 #include "try/oracles/experiments/permitted.h"
-#include "try/oracles/experiments/steps.h"
 #include "try/oracles/reference/deletions.h"
 #include "try/oracles/rules/rules.h"
 
@@ -56,6 +55,11 @@ class Oracle {
   // another member's taking the lead.
   void set_failovers(std::vector<RunRequest> runs) { failovers_ = std::move(runs); }
 
+  // See Examinations::Limit. It must precede the first Check.
+  void LimitExperiments(size_t steps_max, Runner& unlimited) {
+    examinations_.Limit(steps_max, unlimited);
+  }
+
   // `faults` are those of `history`. May execute other runs.
   Verdict Check(const History& history, const InjectedFaults& faults);
 
@@ -70,19 +74,15 @@ class Oracle {
   const std::map<Subject, int64_t>& repeated() const { return repeated_; }
 
   // Why steps of the reference run could not be judged. It is empty before that run's Check.
-  std::vector<std::string> notes() const;
+  std::vector<std::string> notes() const { return examinations_.notes(); }
 
   // The edits that could not be compared with a direct creation. It is empty likewise.
-  std::vector<int64_t> uncompared_steps() const {
-    return steps_.value_or(StepFindings()).uncompared_steps;
-  }
+  std::vector<int64_t> uncompared_steps() const { return examinations_.uncompared_steps(); }
 
  private:
-  const StepFindings& Steps();
-  const DeletionFindings& Deletions();
   ClockExperiments Clock();
   Differences FindingsWithoutFaults();
-  Permitted AfterRestarts();
+  Permitted AfterRestarts(int64_t step);
   void MarkCleanedUp(const Stage& expected, const Stage& stage, Differences& differences);
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
                       const Trace& trace);
@@ -117,12 +117,11 @@ class Oracle {
   const Rules rules_;
   const std::function<void(const Difference&)> on_suspicion_;
   Alternatives alternatives_;
+  Examinations examinations_;
   Bookkeeping bookkeeping_;
   Tracer tracer_;
   std::vector<RunRequest> failovers_;
-  Trace usual_;                                // Of the reference run.
-  std::optional<StepFindings> steps_;          // Set by Steps.
-  std::optional<DeletionFindings> deletions_;  // Set by Deletions.
+  Trace usual_;  // Of the reference run.
   std::map<Subject, int64_t> repeated_;
   std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };

@@ -39,6 +39,7 @@ struct RunRequest {
   int32_t extended_step = 0;
   uint32_t extended_seconds = 0;
   std::vector<int32_t> omitted_steps = {};
+  int32_t last_step = 0;
 
   bool has_fault() const { return !fault.action().empty(); }
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;

@@ -336,6 +336,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.set_extended_step(request.extended_step);
   run.set_extended_seconds(request.extended_seconds);
   run.mutable_omitted_steps()->Assign(request.omitted_steps.begin(), request.omitted_steps.end());
+  run.set_last_step(request.last_step);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
   if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());

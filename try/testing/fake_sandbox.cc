@@ -137,7 +137,7 @@ class FakeRun {
         fault_(request.fault()),
         skips_versions_(request.skipped_versions() > 0),
         seed_(request.seed()),
-        steps_(steps),
+        steps_(request.last_step() > 0 ? request.last_step() : steps),
         expectations_(std::move(expectations)),
         snapshot_(request.snapshot()) {
     Snapshot snapshot;

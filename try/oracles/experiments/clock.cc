@@ -53,15 +53,20 @@ void ClockExperiments::Qualify(const Stage& expected, const Stage& found, Differ
     one.when.insert(Qualifier::kLongerRun);
 }
 
-Differences ClockExperiments::TimesMovedByRestart() const {
+Differences ClockExperiments::TimesMovedByRestart(size_t steps_max) const {
   Differences all;
+  size_t examined = 0;
   for (const Stage& stage : tracer.TraceOf({reference})) {
     const auto pending = PendingTimesOf(stage);
     if (stage.converged == nullptr || pending.empty()) continue;
+    if (examined++ == steps_max) break;
+    const int32_t last_step = EarlyEndFor(stage.last, reference.record->converged.back().step());
     History restarted = {reference};
     if (!CutAfter(stage.last, restarted) ||
-        !alternatives.Extend(
-            {.snapshot = restarted[0].snapshot, .skipped_seconds = kSkippedSeconds}, restarted))
+        !alternatives.Extend({.snapshot = restarted[0].snapshot,
+                              .skipped_seconds = kSkippedSeconds,
+                              .last_step = last_step},
+                             restarted))
       continue;
     const std::optional<Stage> after = PartOf(tracer.TraceOf(restarted), stage);
     Differences moved = after ? MovedTimes(stage, *after) : Differences();

@@ -23,9 +23,10 @@ struct ClockExperiments {
   // faults that starts as late agrees. `expected` is the same stage of the reference run.
   void Qualify(const Stage& expected, const Stage& found, Difference& one) const;
 
-  // Restarts the idle controller a little later after each step that ends with a future time.
-  // Returns the times that this moves, unless waiting moves them too.
-  Differences TimesMovedByRestart() const;
+  // Restarts the idle controller a little later after each step that ends with a future time,
+  // for at most `steps_max` steps. Returns the times that this moves, unless waiting moves them
+  // too.
+  Differences TimesMovedByRestart(size_t steps_max) const;
 };
 
 }  // namespace try_

@@ -95,9 +95,15 @@ class DeletionExaminer {
     }
   }
 
-  DeletionFindings Examine() && {
+  DeletionFindings Examine(size_t steps_max) && {
+    size_t examined = 0;
     for (const auto& [step, view] : views_) {
-      if (views_.contains(step - 1) && HasRequest(step, IsDeletion)) ExamineStep(step);
+      if (!views_.contains(step - 1) || !HasRequest(step, IsDeletion)) continue;
+      if (examined++ == steps_max) {
+        found_.first_omitted = step;
+        break;
+      }
+      ExamineStep(step);
     }
     return std::move(found_);
   }
@@ -162,7 +168,8 @@ class DeletionExaminer {
       const bool has_request = HasRequest(earlier, [](const ObservedWrite&) { return true; });
       if (has_request && !HasRequest(earlier, is_needed)) omitted.push_back(earlier);
     }
-    const std::optional<History> run = alternatives_.StartedAfter(step, omitted);
+    const std::optional<History> run =
+        alternatives_.StartedAfter(step, omitted, EarlyEndFor(step, views_.rbegin()->first));
     return run ? StateAfter(step, *run, snapshots_) : nullptr;
   }
 
@@ -299,9 +306,9 @@ bool Leftovers::Explain(const Difference& one, const Stage& expected, const Stag
   return !changed.empty() && absl::c_includes(parts.at(one.object), changed);
 }
 
-DeletionFindings ExamineDeletions(const History& usual, Alternatives& alternatives,
-                                  SnapshotStore& snapshots) {
-  return DeletionExaminer(usual, alternatives, snapshots).Examine();
+DeletionFindings ExamineDeletions(const History& usual, size_t steps_max,
+                                  Alternatives& alternatives, SnapshotStore& snapshots) {
+  return DeletionExaminer(usual, alternatives, snapshots).Examine(steps_max);
 }
 
 int GravityOfLeftover(const Difference& one) {

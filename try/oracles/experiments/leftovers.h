@@ -8,6 +8,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,12 +39,14 @@ struct Leftovers {
 struct DeletionFindings {
   Differences differences;  // Of the kind kLeftover.
   std::vector<Leftovers> leftovers;
-  std::vector<std::string> notes;  // The deletions that could not be judged.
+  std::vector<std::string> notes;        // The deletions that could not be judged.
+  std::optional<int64_t> first_omitted;  // The first step beyond the limit.
 };
 
-// Executes other runs. `usual` is the reference run, with the restarts that its steps need.
-DeletionFindings ExamineDeletions(const History& usual, Alternatives& alternatives,
-                                  SnapshotStore& snapshots);
+// Executes other runs for at most `steps_max` steps. `usual` is the reference run, with the
+// restarts that its steps need.
+DeletionFindings ExamineDeletions(const History& usual, size_t steps_max,
+                                  Alternatives& alternatives, SnapshotStore& snapshots);
 
 // Returns a sort key for a kLeftover, which is lowest for the gravest.
 int GravityOfLeftover(const Difference& one);

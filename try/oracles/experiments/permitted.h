@@ -31,6 +31,11 @@ bool CutAfter(int64_t step, History& history);
 // Returns the state at the last convergence point of the step, or null.
 const Snapshot* StateAfter(int64_t step, const History& history, SnapshotStore& snapshots);
 
+// Returns RunRequest::last_step for an experiment on `step` in a workload that has `steps`. Whole
+// runs would take a time that is quadratic in the steps, but the oracles can reuse them. So a run
+// ends early only if that saves several steps.
+int32_t EarlyEndFor(int64_t step, int64_t steps);
+
 class Alternatives {
  public:
   // `start` is the ID of the initial snapshot. `runner` must outlive this object.
@@ -57,7 +62,8 @@ class Alternatives {
                       const RunRecord& reference);
 
   // A run in which the controller first starts after `step`. The steps in `omitted` do nothing.
-  std::optional<History> StartedAfter(int64_t step, const std::vector<int32_t>& omitted);
+  std::optional<History> StartedAfter(int64_t step, const std::vector<int32_t>& omitted,
+                                      int32_t last_step = 0);
 
   // The same, if it is as healthy as `reference`.
   std::optional<History> CreatedDirectly(int64_t step, const std::vector<int32_t>& omitted,

@@ -1246,7 +1246,9 @@ type RunRequest struct {
 	ExtendedStep    int32  `protobuf:"varint,23,opt,name=extended_step,json=extendedStep,proto3" json:"extended_step,omitempty"`
 	ExtendedSeconds uint32 `protobuf:"varint,24,opt,name=extended_seconds,json=extendedSeconds,proto3" json:"extended_seconds,omitempty"`
 	// The workload's steps with these numbers, from 1, do nothing. The others keep their numbers.
-	OmittedSteps  []int32 `protobuf:"varint,25,rep,packed,name=omitted_steps,json=omittedSteps,proto3" json:"omitted_steps,omitempty"`
+	OmittedSteps []int32 `protobuf:"varint,25,rep,packed,name=omitted_steps,json=omittedSteps,proto3" json:"omitted_steps,omitempty"`
+	// Unless it is 0, the workload ends after the step with this number.
+	LastStep      int32 `protobuf:"varint,26,opt,name=last_step,json=lastStep,proto3" json:"last_step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1405,6 +1407,13 @@ func (x *RunRequest) GetOmittedSteps() []int32 {
 		return x.OmittedSteps
 	}
 	return nil
+}
+
+func (x *RunRequest) GetLastStep() int32 {
+	if x != nil {
+		return x.LastStep
+	}
+	return 0
 }
 
 // A change by the client of RunRequest.record_at. It precedes the response to that client.
@@ -6229,7 +6238,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x06\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -6250,7 +6259,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
 	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x12#\n" +
-	"\romitted_steps\x18\x19 \x03(\x05R\fomittedSteps\x1a>\n" +
+	"\romitted_steps\x18\x19 \x03(\x05R\fomittedSteps\x12\x1b\n" +
+	"\tlast_step\x18\x1a \x01(\x05R\blastStep\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +

@@ -344,7 +344,7 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 		Fail:            r.stop,
 		IsOver:          r.isOver,
 	})
-	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps), workload.RunConfig{
+	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps).UpTo(r.request.LastStep), workload.RunConfig{
 		State:       r.state,
 		Clock:       s.world,
 		Horizon:     s.horizon,

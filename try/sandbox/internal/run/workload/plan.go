@@ -48,6 +48,14 @@ func (all Steps) Without(numbers []int32) Steps {
 	return others
 }
 
+// UpTo returns the workload that ends after the step with this number, or all of it for 0.
+func (all Steps) UpTo(number int32) Steps {
+	if number == 0 {
+		return all
+	}
+	return all[:number]
+}
+
 // IsDeletion reports whether the step with this number, counting from 1, deletes an object.
 func (all Steps) IsDeletion(number int) bool {
 	deletes := func(q *Request) bool { return q.verb == deleteVerb }
