@@ -2,15 +2,15 @@
 
 #include <limits>
 
+#include "base/capacity.h"
 #include "base/status_macros.h"
 
 namespace cli::gate_program {
 namespace {
 
-void AddWorkerFlags(const Command& command, gate::ExploreOptions& options) {
-  command.AddNumber("--parallel", options.parallel, 1, 64,
-                    "Number of scenarios to explore at once");
-  command.AddSwitch("--quiet", options.quiet, "Do not print progress to standard error");
+void AddParallel(const Command& command, std::optional<int>& parallel) {
+  command.AddNumber("--parallel", parallel, 1, base::kWorkersMax,
+                    "Number of worker processes (default: one per available core)");
 }
 
 Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
@@ -20,22 +20,23 @@ Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
 }
 
 void AddGate(const Parser& parser, Invocation& parsed) {
-  const Command command =
-      AddCommand(parser, "gate",
-                 {"The gate runs each scenario in a deterministic simulator, crashes the operator "
-                  "before and after every durable write, and checks the properties in "
-                  "docs/gate/properties.md. A crash window is the gap between two durable writes. "
-                  "It is readable if an operator that restarts there draws only true conclusions "
-                  "from the stored objects.",
-                  "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
-                  "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
-                  "convention or the result of a what-if script has changed, or a checked-in "
-                  "document or regression schedule is out of date. With --exhaustive or "
-                  "--swarm, a limit that ends a started search is not an error."});
+  const Command command = AddCommand(
+      parser, "gate",
+      {"The gate runs each scenario in a deterministic simulator, crashes the operator "
+       "before and after every durable write, and checks the guarantees in "
+       "docs/lifecycle/overview.md. A crash window is the gap between two durable writes. "
+       "It is readable if an operator that restarts there draws only true conclusions "
+       "from the stored objects.",
+       "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
+       "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
+       "convention or the result of a what-if script has changed, or a checked-in "
+       "document or regression schedule is out of date. With --exhaustive or "
+       "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
                                "Names or globs of scenarios in scenarios/ (default: all)");
-  AddWorkerFlags(command, options.explore);
+  AddParallel(command, options.explore.parallel);
+  command.AddSwitch("--quiet", options.explore.quiet, "Do not print progress to standard error");
   command.AddText("--shard", "K/N", options.shard,
                   "Run only shard K of N; combine the --json files with `stopgap merge`");
   command
@@ -136,6 +137,7 @@ void AddTable(const Parser& parser, Invocation& parsed) {
       .Excludes("--format")
       .Excludes("--all");
   AddDesign(command, options.design);
+  AddParallel(command, options.parallel);
   AddScheduleDir(command, options.schedule_dir);
   const Flag check = command.AddSwitch("--check", options.check,
                                        "Only verify that the tables in docs/ are up to date");

@@ -68,7 +68,7 @@ void PollAt(const PassRunner& runner, sim::World world, PassId id, int64_t at_ms
 
 void WaitEndsAtItsLimit(const PassContext& context, Findings& findings) {
   const bool waited = OnlyWaited(context);
-  if (!RanWithoutFaults(context) || (!waited && !context.trace.read_log)) return;
+  if (!RanWithoutFaults(context) || (!waited && !context.trace.read_result)) return;
   if (const std::optional<DocumentedWait> wait = DocumentedWaitOf(context)) {
     if (waited) return ExpectWaitContinues(context, *wait, findings);
     if (AdvancedItsClaim(context)) ExpectWaitIsOver(context, *wait, findings);
@@ -85,6 +85,7 @@ void SkippedPollsKeepTheLimit(const StepContext& step, Findings& findings) {
   if (until_ms == world.now_ms) return;
   const int64_t last_ms = std::max(world.now_ms, until_ms - kPollResolutionMs);
   for (const PassId id : ParkedPolls(world)) {
+    if (!world.processes[id.process].work[id.work].Reconciles()) continue;
     std::optional<DocumentedWait> wait;
     PollAt(step.runner, world, id, last_ms, [&](const PassContext& context) {
       if (OnlyWaited(context)) wait = DocumentedWaitOf(context);

@@ -235,7 +235,8 @@ bool HasCompared(const Transition& step, const api::ActiveOperation& claim,
       claim.type() == api::operation::kPlan || claim.type() == api::operation::kHistory;
   const OperationTruth* reader = step.before.truth.operations.Get(claim.id());
   if (!compares || reader == nullptr || !reader->reading) return false;
-  return step.write->trace.read_log && (database.empty() || reader->reading->database == database);
+  return step.write->trace.read_result &&
+         (database.empty() || reader->reading->database == database);
 }
 
 // Adds what bears on a proof or an unresolved run that the operator's write removes.
@@ -375,6 +376,7 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
     facts.is_asked_again = unseen->is_asked_again;
   }
   facts.leaves_its_plan = facts.sends_sql && HasLeftItsPlan(step.after, operation);
+  facts.is_cut_short = operation.was_cut_short && !earlier.was_cut_short;
   facts.strays = operation.sent_sql_elsewhere && !earlier.sent_sql_elsewhere;
 
   const bool is_dispatch_step =

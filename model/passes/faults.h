@@ -24,9 +24,6 @@
 
 namespace model {
 
-// Returns the verb as RBAC names it, such as "patch".
-absl::string_view VerbName(lifecycle::api::Verb verb);
-
 // Returns the name used in reports and schedules, such as "response lost, stored".
 absl::string_view WriteFaultName(WriteFault write_fault);
 
@@ -67,6 +64,8 @@ class FaultInjector {
 
   // Returns whether a direct read times out. `label` describes the read.
   bool ChooseReadFailure(engine::TextFn label);
+  // Returns whether the reply of a handler fails to reach the sender.
+  bool ChooseLostReply();
   // Sets the fault and the refusal of `write`, unless a persistent rejection already applies to it.
   void ChooseWriteFault(const sim::World& world, SentWrite& write);
   // Offers a crash before and after a stored write.

@@ -10,6 +10,7 @@
 #include "lifecycle/api/time_fields.h"
 #include "model/passes/check_context.h"
 #include "model/passes/faults.h"
+#include "model/passes/result.h"
 #include "sim/kube/informers.h"
 #include "sim/state/lease_watch.h"
 
@@ -20,6 +21,7 @@ namespace api = lifecycle::api;
 
 // Whether the request body holds a claim with the dispatch mark.
 bool IsMarked(const api::Request& request) {
+  if (request.body == nullptr) return false;
   if (request.key.kind == api::Kind::kPtahSchema) {
     const auto& schema = static_cast<const api::PtahSchema&>(*request.body);
     return schema.status().active_operation().dispatch_started();
@@ -62,6 +64,12 @@ bool IsPartOfWaiting(const SentWrite& sent, const PassTrace& trace) {
 bool IsSafeAfterAFailedRead(const SentWrite& sent, const PassTrace& trace) {
   if (IsRenewal(sent) || sent.writes == Write::kFailedReleaseRecorded) return true;
   return DeletionAwaitsAnApply(*sent.world_before, trace.resource) && IsPartOfWaiting(sent, trace);
+}
+
+std::string ReplyText(const absl::Status& result) {
+  if (result.ok()) return "accepts the request";
+  const bool is_final = sim::ReplyOf(result) == sim::Reply::kRefused;
+  return absl::StrCat(is_final ? "refuses the request: " : "asks for a retry: ", result.message());
 }
 
 std::string EndText(const api::PassResult& result) {
@@ -135,6 +143,7 @@ void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& respo
     return AddCachedRead(kind, sim::MayBeCached(kind) && !api::CreationOrderMatters(kind), site);
   }
   trace_.read_job |= kind == api::Kind::kJob;
+  trace_.read_result |= ReadsResult(call);
   if (!response.status.ok()) return;
   trace_.found_job |= kind == api::Kind::kJob;
   AddDecision(kind, response.stored);
@@ -160,9 +169,9 @@ void PassRecorder::AddFailedRead(api::Kind kind, api::Site site) {
   trace_.evidence_read_failed |= !checks_executor;
 }
 
-void PassRecorder::AddLogRead(bool failed) {
+void PassRecorder::AddLogRead(const api::LogCall& call, bool failed) {
   trace_.faulted |= failed;
-  trace_.read_log |= !failed;
+  trace_.read_result |= !failed && ReadsResult(call);
 }
 
 void PassRecorder::AddDenial(absl::string_view message, api::Site site) {
@@ -232,7 +241,7 @@ void PassRecorder::SetResult(api::PassResult result) {
   Note([&] {
     engine::Event event;
     event.set_kind(engine::Event::END);
-    event.set_text(EndText(result));
+    event.set_text(trace_.request ? ReplyText(result.status) : EndText(result));
     if (result.site.line != 0) SetSource(result.site, event);
     return event;
   });

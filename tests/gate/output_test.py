@@ -223,7 +223,9 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
     run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
     printed = run.stdout
     assert len(printed.splitlines()) <= 36, printed
-    assert run.stderr.count(" violates ") == 1, run.stderr
+    announced = re.findall(r" violates (\S+)", run.stderr)
+    assert "sql-runs-once" in announced
+    assert len(set(announced)) == len(announced), run.stderr
     assert not re.search("[0-9a-f]{8}|job/|pod/|delete-job|also fails", printed), printed
     assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc",
                      printed, re.MULTILINE)
@@ -232,7 +234,7 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
         ("FAULT", "the manager crashes "), ("FIRST SIGN", "schema/a: the manage"),
         ("FAULT", "a user deletes the J"), ("FAULT", "Pod 1 is slow to sen"),
         ("VIOLATION", "schema/a: the Apply ")], trace
-    page = (TREE / "docs/gate/reports.md").read_text()
+    page = (TREE / "docs/gate/reference.md").read_text()
     quoted = re.search(rf"{command}\n(.*?)    \.\.\.\n", page, re.S)[1]
     assert comparable(printed).startswith(comparable(textwrap.dedent(quoted))), printed
 

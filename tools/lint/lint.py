@@ -266,6 +266,16 @@ def api_server_is_generic(files):
                               "sim/apiserver/ must stay generic; use sim/apiserver/hooks.h")
 
 
+def checks_read_no_logs(files):
+    """A check that reads a Pod's log by itself falls silent once results are kept elsewhere."""
+    directories = ("model/checks", "model/guarantees", "model/judge", "model/table")
+    for file in files:
+        is_check = _library(file) and _within(file.path, directories)
+        for index, line in enumerate(file.code if is_check else ()):
+            if re.search(r"\bPodLog\b|(?:\.|->)logs\b", line):
+                yield Finding(file.path, index + 1, "find a result with model/passes/result.h")
+
+
 def checks_are_independent(files):
     """A check that calls the code under test inherits its bugs, so checks include only the API.
     Differential checks (model/checks/compare.h) are exempt."""
@@ -429,7 +439,7 @@ def ruff(files, root):
 PROGRAMS = (formatting, shellcheck)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
-          unique_test_names, enumerators_are_names, names_exist,
+          checks_read_no_logs, unique_test_names, enumerators_are_names, names_exist,
           links_resolve)
 RULES = {rule.name: rule.check for rule in PATTERN_RULES} | {rule.__name__: rule for rule in LAYOUT}
 

@@ -46,7 +46,7 @@ void CheckSchemaPlan(const CheckContext& context, const api::PtahSchemaPlan& pla
                 "desired_state_fingerprint=source.digest");
   fields.Copied(plan.spec(), owner.schema->status().source(),
                 "verification_policy_uid verification_policy_digest");
-  const std::optional<api::FramePayload> frame = LoggedFrame(context.world, owner.claim);
+  const std::optional<api::FramePayload> frame = IntactFrame(context.world, owner.claim);
   if (!frame) return;
   const api::PtahSchemaPlanSpec& spec = plan.spec();
   const std::string& text = frame->stdout();
@@ -163,9 +163,10 @@ void CheckOwnership(const CheckContext& context, const api::ObjectMeta& meta, Fi
 }  // namespace
 
 bool IsSpecified(const SentWrite& write) {
-  const bool creates_known_object =
-      write.before == nullptr && write.request.key.kind != api::Kind::kConfigMap;
-  return creates_known_object || !HasUnrecognized(write.writes);
+  // A chunk is the only object of a declared write whose fields these checks know.
+  const bool creates_chunk =
+      write.before == nullptr && write.request.key.kind == api::Kind::kPtahSchemaPlanChunk;
+  return creates_chunk || !HasUnrecognized(write.writes);
 }
 
 void CheckObject(const CheckContext& context, Fields& fields) {
