@@ -144,12 +144,11 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 		}
 	}
 	s.connect()
-	empty := s.Storage.Revision()
 	s.ended, s.lastLine, err = s.runChild(s.command(program), environment(tunnel))
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", program, err)
 	}
-	if err := s.awaitReady(ctx, empty, timeout); err != nil {
+	if err := s.awaitReady(ctx, timeout); err != nil {
 		return fmt.Errorf("%s %w: %s", program, err, s.lastLine())
 	}
 	err = s.Sync()
@@ -184,22 +183,15 @@ func freeAddress() (string, error) {
 	return listener.Addr().String(), nil
 }
 
-// awaitReady asks only while the server pauses in storing its own objects, because each answer takes
-// as much of its time as several writes. The storage had the revision empty before the start.
-func (s *Server) awaitReady(ctx context.Context, empty int64, timeout time.Duration) error {
-	deadline := time.Now().Add(timeout)
-	for previous := empty; ; {
-		revision, isLate := s.Storage.Revision(), time.Now().After(deadline)
-		if hasPaused := revision == previous && revision > empty; hasPaused || isLate {
-			err := s.checkReady()
-			if err == nil {
-				return nil
-			}
-			if isLate {
-				return fmt.Errorf("%w after %v (%v)", errNotReady, timeout, err)
-			}
+func (s *Server) awaitReady(ctx context.Context, timeout time.Duration) error {
+	for deadline := time.Now().Add(timeout); ; {
+		err := s.checkReady()
+		if err == nil {
+			return nil
 		}
-		previous = revision
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%w after %v (%v)", errNotReady, timeout, err)
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
