@@ -448,7 +448,7 @@ CASES = (
          output="(?s)^(?!.*WARNING)"),
     Case("unused-volume", campaign("unused-volume", only("shutdown"))),
     *bug("awaits-init-container", "never meets `expect`", "during its init container work",
-         only("evicted-pod"), replays=True),
+         only("evicted-pod"), replays=True, output="(?s)^(?!.*did not run)"),
     *bug("retries-run-out", "status.phase", 'from "patch App', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),

@@ -51,14 +51,16 @@ bool ControllerAwaits(const Object& pod, size_t creation, const PlanInput& input
   return false;
 }
 
-// Returns whether the Pod runs for some time, and stops before the step converges.
+// Returns whether the Pod runs for some time, and stops before the step converges. A terminating
+// Pod counts as stopped, because no fault hits it.
 bool RunsForAWhile(const Object& pod, size_t creation, const PlanInput& input) {
   const std::vector<WriteRecord>& writes = input.reference.writes;
   std::optional<int64_t> started_ms;
   for (size_t i = creation; i < writes.size() && writes[i].step() == writes[creation].step(); ++i) {
     if (writes[i].snapshot().empty()) continue;
     const Object* now = input.snapshots.Get(writes[i].snapshot()).FindUid(pod.uid);
-    const bool is_running = now != nullptr && now->Text("status.phase") == "Running";
+    const bool is_running =
+        now != nullptr && !now->is_deleting && now->Text("status.phase") == "Running";
     if (started_ms && !is_running) return writes[i].ms() > *started_ms;
     if (!started_ms && is_running) started_ms = writes[i].ms();
   }
