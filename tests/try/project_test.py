@@ -1070,6 +1070,33 @@ class TestBundlesOfInit:
         config, _ = project.init({**CHART, "chart/templates/check.yaml": check}, "--", "manager")
         assert (config["install"], config["namespace"]) == ({"helm": "chart"}, "operator-system")
 
+    def part_of_work_tree(self, project, files):
+        """Moves `project` into operator/ of a work tree that has `files`."""
+        project.write(files)
+        project.root /= "operator"
+        project.write({"crds/tasks.yaml": CRD, "examples/task.yaml": TASK})
+
+    @pytest.mark.parametrize(("files", "install"), [
+        (CHART, {"helm": "../chart"}),
+        ({"deploy/all.yaml": BUNDLE}, {"manifests": ["../deploy/all.yaml"]}),
+        ({**CHART, "operator/all.yaml": BUNDLE}, {"manifests": ["all.yaml"]}),
+        ({"other/all.yaml": BUNDLE.replace("example.dev", "other.dev")}, None)])
+    def test_a_bundle_may_be_elsewhere_in_the_work_tree(self, project, files, install):
+        self.part_of_work_tree(project, {".git/HEAD": "", **files})
+        config, _ = project.init({}, "--", "manager")
+        assert config.get("install") == install
+        assert config["workloads"]["task"]["apply"] == ["examples/task.yaml"]
+
+    def test_a_bundle_outside_the_work_tree_is_not_used(self, project):
+        self.part_of_work_tree(project, {"operator/.git": "", **CHART})
+        config, _ = project.init({}, "--", "manager")
+        assert "install" not in config
+
+    def test_an_outer_bundle_follows_one_that_fails(self, real):
+        self.part_of_work_tree(real, {".git/HEAD": "", "deploy/all.yaml": BUNDLE,
+                                      "operator/a.yaml": BUNDLE.replace("random-name", "a")})
+        assert "trying the bundle ../deploy/all.yaml" in real.stopgap(0, "init", "--", CONTROLLERS)
+
     def test_a_directory_is_installed_without_its_samples(self, real):
         roles, _, deployment = BUNDLE.rpartition("---\n")
         real.write({"deploy/roles.yaml": roles, "deploy/operator.yaml": deployment,

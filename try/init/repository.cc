@@ -8,15 +8,19 @@
 #include "base/files.h"
 
 namespace try_::config {
+namespace {
 
-Repository ReadRepository() {
-  namespace fs = std::filesystem;
+namespace fs = std::filesystem;
+
+// Both paths are absolute, and `here` is the working directory. It is left out unless it is `root`.
+Repository ReadTree(const fs::path& root, const fs::path& here) {
   Repository files;
   std::error_code error;
-  fs::recursive_directory_iterator at(".", fs::directory_options::skip_permission_denied, error);
+  fs::recursive_directory_iterator at(root, fs::directory_options::skip_permission_denied, error);
   for (; !error && at != fs::end(at); at.increment(error)) {
-    const std::string name = at->path().filename(), path = at->path().lexically_normal();
-    if (name[0] == '.' || name == "node_modules" || name == "third_party" || name == "vendor") {
+    const std::string name = at->path().filename(), path = at->path().lexically_relative(here);
+    if (path == "." || name[0] == '.' || name == "node_modules" || name == "third_party" ||
+        name == "vendor") {
       at.disable_recursion_pending();
     } else if (IsYamlFile(path) || IsDockerfile(path)) {
       files[path] = base::ReadFile(path).value_or("");
@@ -28,6 +32,23 @@ Repository ReadRepository() {
     }
   }
   return files;
+}
+
+}  // namespace
+
+Repository ReadRepository() {
+  std::error_code error;
+  const fs::path here = fs::current_path(error);
+  return ReadTree(here, here);
+}
+
+Repository ReadRestOfWorkTree() {
+  std::error_code error;
+  const fs::path here = fs::current_path(error);
+  for (fs::path root = here; root.has_relative_path(); root = root.parent_path()) {
+    if (fs::exists(root / ".git", error)) return root == here ? Repository() : ReadTree(root, here);
+  }
+  return {};
 }
 
 bool IsSamplePath(const std::string& path) {

@@ -18,6 +18,10 @@ using Repository = std::map<std::string, std::string>;  // Contents by relative 
 // dependencies.
 Repository ReadRepository();
 
+// Reads the same from the rest of the Git work tree, if the working directory is only a part of
+// one. The paths start with "../".
+Repository ReadRestOfWorkTree();
+
 // These classify a path by the conventions of kubebuilder, operator-sdk and Docker.
 bool IsSamplePath(const std::string& path);
 bool IsTestPath(const std::string& path);

@@ -67,12 +67,16 @@ std::set<BundleCandidate> BundleCandidates(const Repository& files) {
       const bool has_crds = HasKind(text, "CustomResourceDefinition");
       if (has_bindings) {
         add(has_crds ? kFileWithCrds : kFileWithBindings, "manifests", path);
-      } else if (directory != ".") {
+      } else if (!directory.ends_with(".")) {  // Not the working directory, or one above it.
         add(kDirectory, "manifests", directory);
       }
     }
   }
   return candidates;
+}
+
+bool IsPartOf(const std::string& source, const std::string& path) {
+  return path == source || path.starts_with(source + "/");
 }
 
 absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
@@ -83,8 +87,7 @@ absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
   std::vector<Yaml> objects;
   if (tool == "manifests") {
     for (const auto& [path, text] : files) {
-      if (path == source || path.starts_with(source + "/"))
-        absl::c_move(ObjectsIn(text), std::back_inserter(objects));
+      if (IsPartOf(source, path)) absl::c_move(ObjectsIn(text), std::back_inserter(objects));
     }
     return objects;
   }
@@ -232,15 +235,33 @@ Surveyor::Surveyor(const Repository& files, std::string scratch)
     sources_.push_back({one.tool, one.source});
 }
 
+void Surveyor::AddOuterSources() {
+  Survey unused;
+  std::set<std::string> groups;
+  for (const Yaml& crd : FindCrds(files_, unused)) groups.insert(TextAt(crd, {"spec", "group"}));
+  outer_files_ = groups.empty() ? Repository() : ReadRestOfWorkTree();
+  for (const BundleCandidate& one : BundleCandidates(*outer_files_)) {
+    const auto names_a_group = [&](const Repository::value_type& file) {
+      return IsPartOf(one.source, file.first) && absl::c_any_of(groups, [&](const auto& group) {
+               return absl::StrContains(file.second, group);
+             });
+    };
+    if (absl::c_any_of(*outer_files_, names_a_group)) sources_.push_back({one.tool, one.source});
+  }
+}
+
 void Surveyor::FindBundle(Survey& survey) {
-  while (!sources_.empty()) {
+  while (true) {
+    if (sources_.empty() && !outer_files_) AddOuterSources();
+    if (sources_.empty()) return;
+    const Repository& files = outer_files_ ? *outer_files_ : files_;
     const auto [tool, source] = sources_.front();
     sources_.pop_front();
     std::string name_space;
-    absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files_, scratch_, "");
+    absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files, scratch_, "");
     if (!objects.ok() && tool == "helm") {  // A chart may refuse the namespace "default".
       name_space = "operator-system";
-      objects = RenderCandidate(tool, source, files_, scratch_, name_space);
+      objects = RenderCandidate(tool, source, files, scratch_, name_space);
     }
     if (!objects.ok()) {
       survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));

@@ -5,6 +5,7 @@
 #define TRY_INIT_SURVEY_H_
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,8 @@ struct Survey {
   std::vector<std::string> rejected;   // "SOURCE: REASON" for the bundles that do not render.
 };
 
-// Finds the ways to install the operator, the likeliest first.
+// Finds the ways to install the operator, the likeliest first. Those outside the working directory,
+// such as ../chart, come last, and must name an API group of the CRDs inside it.
 class Surveyor {
  public:
   // It renders into the directory `scratch`. `files` must outlive it.
@@ -40,9 +42,11 @@ class Surveyor {
     std::string tool, path;
   };
 
+  void AddOuterSources();
   void FindBundle(Survey& survey);
 
   const Repository& files_;
+  std::optional<Repository> outer_files_;  // Read once the sources in `files_` are used up.
   const std::string scratch_;
   std::deque<Source> sources_;
   std::vector<std::vector<Yaml>> earlier_;
