@@ -90,6 +90,7 @@ type fixture struct {
 	isStandby bool
 	revision  int64
 	faulted   int
+	lastCode  int32 // of the last recorded write
 }
 
 func (f *fixture) Step() int32                   { return 0 }
@@ -107,6 +108,7 @@ func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 }
 
 func (f *fixture) Record(w *protocol.WriteRecord) {
+	f.lastCode = w.Code
 	if w.Faulted {
 		f.faulted++
 	}

@@ -230,7 +230,7 @@ func (s *Session) forward(q *request) *response {
 		return s.Upstream.DoLock(q.upstream())
 	}
 	result := s.Upstream.Do(q.upstream())
-	s.host.Responded(q.operation(), result.Code, result.Body)
+	s.host.Responded(q.operation(), q.judgedCode(result), result.Body)
 	return result
 }
 

@@ -45,7 +45,7 @@ func (s *Session) write(q *request) *response {
 	}
 	stored := s.Upstream.StoredJSON(q.kind, a.Namespace, a.Name)
 	result := s.forward(q)
-	a.Code = int32(result.Code)
+	a.Code = int32(q.judgedCode(result))
 	if a.Code >= http.StatusBadRequest {
 		a.Message = apiserver.ErrorMessage(result.Body)
 	} else if a.Verb == "patch" && a.Subresource == "" {
