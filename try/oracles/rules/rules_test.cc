@@ -31,7 +31,7 @@ std::vector<RuleExample> RuleExamples() {
       {kIgnore, kMissing, "ConfigMap", "", {kCleanedUp}, "crash"},
       {kWarn, kLeftover, "ConfigMap", "", {}, "crash"},
       {kWarn, kUnlockedList, "Node", "spec.taints", {}, "crash"},
-      {kWarn, kMovedByRestart, "App", "status.nextCheck", {}, "crash"},
+      {kFail, kMovedByRestart, "App", "status.nextCheck", {}, "crash"},
       {kFail, kMovedByRestart, "Secret", "data.expiry", {}, "crash"},
       {kFail, kFutureTime, "App", "status.expiry", {}, "crash"},
       {kIgnore, kFutureTime, "App", "status.expiry", {kVaries}, "crash"},
