@@ -348,6 +348,7 @@ void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
       // A refusal does not suggest another holder, and must not block an outcome.
       unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone &&
                     write.fault != WriteFault::kRefused;
+      if (unconfirmed) findings.At(write.position).Premise();
     } else if (unconfirmed && write.stored) {
       findings.At(write.position).Violate([&] {
         return absl::StrCat(api::ShortName(write.trace.resource), ": wrote ",
@@ -416,7 +417,7 @@ bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {
   const sim::Process& process = trace.start->processes[trace.id.process];
-  const auto& observations = process.MemoryOf(trace.resource)->leases;
+  const auto& observations = process.MemoryOf(trace.id.work)->leases;
   const auto found = observations.find(lease.metadata().name());
   const sim::Entry* stored = trace.start->Find(api::KeyOf(lease));
   if (found == observations.end() || stored == nullptr) return false;

@@ -74,8 +74,7 @@ void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
 void DeletionStartsNoJob(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request)) return;
   const ResourceView owner = context.Resource();
-  if (owner.key != nullptr && !IsDeleting(owner)) return;
-  findings.Violate([&] {
+  findings.Expect(owner.key != nullptr && !IsDeleting(owner), [&] {
     return absl::StrCat(context.Name(), ": a Job was admitted after its owner's deletion began");
   });
 }
@@ -285,7 +284,7 @@ void ChangedInputsVoidTheResult(const CheckContext& context, Findings& findings)
   const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_,
                                                 context.before.claim->job_name());
   if (!moved || job == nullptr || !IsTerminal(*job)) return;
-  const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_log;
+  const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_result;
   findings.Expect(unread, [&] {
     return absl::StrCat(context.Name(),
                         ": read a result although the run's spec or binding had changed");
@@ -370,13 +369,10 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
 }
 
 void NewerStateIsUntouched(const CheckContext& context, Findings& findings) {
-  if (StartsNewer(context.trace) && HasSeenTheResource(context)) {
-    findings.Violate([&] {
-      return absl::StrCat(context.Name(), ": a write to ",
-                          api::ShortName(context.write.request.key),
-                          " although its state was written by a newer manager");
-    });
-  }
+  findings.Expect(!StartsNewer(context.trace) || !HasSeenTheResource(context), [&] {
+    return absl::StrCat(context.Name(), ": a write to ", api::ShortName(context.write.request.key),
+                        " although its state was written by a newer manager");
+  });
 }
 
 // A manager that cannot read a resource must not replace the one that can.

@@ -1,6 +1,6 @@
 // Describes the writes that are neither recognized nor declared, and proposes their declarations.
 //
-// See: docs/gate/add-a-write.md.
+// See: docs/gate/extending.md#add-a-durable-write.
 
 #ifndef MODEL_PASSES_NEW_WRITES_H_
 #define MODEL_PASSES_NEW_WRITES_H_
@@ -8,6 +8,8 @@
 #include <set>
 #include <string>
 #include <vector>
+
+#include "lifecycle/api/env.h"
 
 namespace model {
 
@@ -18,9 +20,9 @@ struct SentWrite;
 struct NewWrite {
   std::set<std::string> sources;  // "lifecycle/migration/settle.cc:199".
   std::set<std::string> kinds;    // "PtahMigration".
-  bool creates = false;
-  std::set<std::string> fields;  // JSON paths.
-  bool schema = false;           // Whether a pass of this family has made it.
+  lifecycle::api::Verb verb = lifecycle::api::Verb::kUpdate;  // Never kPatch.
+  std::set<std::string> fields;                               // JSON paths.
+  bool schema = false;  // Whether a pass of this family has made it.
   bool migration = false;
 };
 

@@ -4,7 +4,7 @@
 // To keep the state space finite, each operation has one summary with saturating counters. The
 // summary is dropped once the operation is settled and unreferenced.
 //
-// See: docs/gate/properties.md, docs/gate/properties.md#conclusions, docs/internals/design.md.
+// See: model/judge/properties.h, model/checks/verdict.h, docs/internals/design.md.
 
 #ifndef SIM_STATE_TRUTH_H_
 #define SIM_STATE_TRUTH_H_
@@ -95,6 +95,7 @@ struct OperationTruth {
   int64_t dispatch_not_after_ms = 0;
   int64_t execution_not_after_ms = 0;
   int64_t grace_ms = 0;
+  int64_t sql_share_ms = 0;  // Mutating only: half of the window that the spec asked for.
 
   Count created = Count::kNone;            // Jobs created. Per attempt if read-only.
   Count creates_in_flight = Count::kNone;  // Job creates that may still be stored.
@@ -116,9 +117,13 @@ struct OperationTruth {
   std::vector<FileEffect> effect;   // Mutating only: one entry per file to apply.
   bool finished_ok = false;         // Mutating only: the executor completed all its work.
   bool sent_sql_elsewhere = false;  // To another database than `planned_database`.
+  bool was_cut_short = false;       // A deadline stopped SQL that had not had `sql_share_ms`.
   // A fault affected its Job, Pod or log, or a schema's executor failed for a cause that no manager
   // can foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;
+  // The UIDs of the Pods whose executors have handed over a result that has not been lost since.
+  // Only an assertion reads it (model/passes/result.h), so it is not hashed.
+  std::vector<std::string> results;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
   bool rewritten = false;          // A restore changed the plan that its record names.
@@ -387,6 +392,12 @@ base::Hash128 OrderOf(const lifecycle::api::Job& job);
 
 // Records that a manager has read `entry`. Does nothing unless it is the Job of an operation.
 void ObserveJobRead(World& world, const Entry& entry);
+
+// Records that the result of the executor in this Pod is gone, or has never arrived.
+void NoteResultLoss(World& world, const std::string& pod_uid);
+
+// Removes the Pod's log, and records the loss of the result that it held.
+void DropLog(World& world, const std::string& pod_uid);
 
 // Recomputes OperationTruth::creates_in_flight from World::in_flight.
 void CountInFlightCreates(World& world);
