@@ -332,6 +332,11 @@ class TableBuilder {
       if (!row.spans_the_job) continue;
       for (const Recoveries* failing : used_.Use(row.scenarios)) std::erase(graphs, failing);
     }
+    // A setting's scenarios describe only the writes that the default lifecycle does not make.
+    std::vector<Recoveries*> by_default = graphs;
+    std::erase_if(by_default, [&](const Recoveries* one) {
+      return scenarios_.at(one->graph().scenario).scenario->upload_results();
+    });
     WriteSet reached;
     for (const auto& [claim, heading] : {std::pair{ClaimKind::kChange, "Every write of an Apply"},
                                          {ClaimKind::kReading, "Every write of a reading"},
@@ -343,7 +348,8 @@ class TableBuilder {
                                             BoundText(graphs), "."),
                                "The process restarts at once, and no fault follows the stop."});
       for (const Write write : AllWrites()) {
-        auto row = Describe(RowOf(write, claim), {.graphs = graphs, .simplest = true});
+        auto row = Describe(RowOf(write, claim), {.graphs = by_default, .simplest = true});
+        if (!row) row = Describe(RowOf(write, claim), {.graphs = graphs, .simplest = true});
         if (!row) continue;
         *section.add_rows() = *std::move(row);
         reached |= write;
