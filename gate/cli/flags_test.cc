@@ -58,7 +58,7 @@ TEST(FlagsTest, AMissingValueDoesNotConsumeTheNextArgument) {
 
 TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
   const std::string help = ParseAs<HelpText>("gate --help").text;
-  EXPECT_THAT(help, HasSubstr("(default: 2)"));
+  EXPECT_THAT(help, HasSubstr("(default: one per available core)"));
   EXPECT_THAT(help, testing::Not(HasSubstr("--no-memo")));
   EXPECT_TRUE(ParseAs<gate::GateOptions>("gate --no-memo").no_memo);
   EXPECT_THAT(ParseAs<HelpText>("--version").text, HasSubstr(base::kVersion));

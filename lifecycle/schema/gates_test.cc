@@ -301,8 +301,8 @@ TEST(GatesTest, ChangedTemplateIsRefreshedOnceThenRefused) {
   EXPECT_TRUE(fixture.HasClaim("Apply"));
   EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
   EXPECT_FALSE(fixture.status().active_operation().dispatch_started());
-  // The claim remains, and keeps failing, until its dispatch deadline.
-  const int64_t until_ms = fixture.status().active_operation().dispatch_not_after_ms();
+  // The claim remains, and keeps failing, for a third of its window.
+  const int64_t until_ms = fixture.status().active_operation().started_at_ms() + 300'000;
   ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().has_active_operation(); }));
   EXPECT_GE(fixture.env.wall_ms, until_ms);
   EXPECT_TRUE(fixture.RealmIsFree());

@@ -730,13 +730,13 @@ TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
   EXPECT_EQ(fixture.status().plan().approval().name(), "z-first");
 }
 
-// set-the-apply-deadlines: the boundary is the same one that the runner enforces.
-TEST(SchemaApplyTest, ClaimIsDroppedAtItsDispatchDeadline) {
+// retire-a-late-apply.
+TEST(SchemaApplyTest, ClaimIsDroppedAfterAThirdOfItsWindow) {
   for (const int64_t left_ms : {1, 0}) {
     SchemaFixture fixture("Always");
     ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
     const std::string id = fixture.status().active_operation().id();
-    fixture.env.Advance(fixture.status().active_operation().dispatch_not_after_ms() -
+    fixture.env.Advance(fixture.status().active_operation().started_at_ms() + 300'000 -
                         fixture.env.wall_ms - left_ms);
     fixture.Pass();
     EXPECT_EQ(fixture.status().active_operation().id() == id, left_ms > 0);

@@ -274,14 +274,15 @@ void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
 
 // A usable approval takes precedence over a periodic refresh.
 void DecisionGoesBeforeAReading(const CheckContext& context, Findings& findings) {
-  if (!context.write.writes.Has(Write::kClaimWritten) || IsApply(*context.after.claim)) return;
+  if (!context.write.writes.Has(Write::kClaimWritten)) return;
   // An approval that arrives during a pause may come after the pass has listed them.
   if (context.trace.resumed || *context.before.phase != api::phase::kAwaitingApproval ||
       ObservedGenerationOf(context.before) != context.before.meta->generation() ||
       CountOpen(*context.trace.start, PlanUidOf(context.before)) == 0) {
     return;
   }
-  findings.Expect(!WaitsForADecisionAlone(context, context.before), [&] {
+  const bool applies = IsApply(*context.after.claim);
+  findings.Expect(applies || !WaitsForADecisionAlone(context, context.before), [&] {
     return absl::StrCat(context.Name(),
                         ": started a new reading although a usable approval exists");
   });

@@ -362,15 +362,18 @@ void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
 // A pass performs or records each release that its design does not stage.
 void UnstagedReleaseIsMade(const PassContext& pass, Findings& findings) {
   const PassRecord& record = pass.record;
-  if (record.trace.concessions->windows.empty()) return;
+  const bool stages_all = record.trace.concessions->windows.empty();
   for (const SentWrite& write : record.writes) {
     // After a lost response, the pass cannot know that the claim is retired.
     if (!write.stored || !write.response.status.ok()) continue;
+    if (ViewOf(write.after).migration == nullptr || ViewOf(write.after).claim != nullptr ||
+        ViewOf(write.before).claim == nullptr)
+      continue;
     const CheckContext context = ContextOfWrite(write);
-    if (context.after.migration == nullptr || context.after.release != nullptr) continue;
     const std::optional<OwedRelease> owed = ReleaseOwedBy(context);
     if (!owed) continue;
-    findings.Expect(ReleasesOrRecords(record, *owed), [&] {
+    const bool is_staged = stages_all || context.after.release != nullptr;
+    findings.Expect(is_staged || ReleasesOrRecords(record, *owed), [&] {
       return absl::StrCat(
           context.Name(),
           ": retired a claim, but neither released its Lease nor recorded a failed release");

@@ -224,10 +224,9 @@ bool CanBeRebuilt(const CheckContext& context, const api::Job& job) {
 
 // In a design that does not wait, a run has no known outcome once the components have changed.
 void UpgradeEndsTheRun(const CheckContext& context, Findings& findings) {
-  if (context.trace.concessions->keeps_run_across_rotation) return;
   if (!IsAccount(context)) return;
   const bool same = SameComponents(BindingOf(context.before), *context.process().configuration);
-  findings.Expect(same, [&] {
+  findings.Expect(context.trace.concessions->keeps_run_across_rotation || same, [&] {
     return absl::StrCat(context.Name(), ": recorded a known outcome although the binding changed");
   });
 }

@@ -144,9 +144,7 @@ TEST_F(CellsTest, EveryRowCoversAnOutage) {
   Step(1, 2, Edge::Kind::kEnvironment).disturbance = Disturbance::kOutage;
   graph_.nodes[2].facts.Set(Fact::kExpired, true);
   Pass(2, 7, "gives up");
-  EXPECT_THAT(
-      Cell(),
-      testing::EndsWith("has expired undispatched (`dispatchNotAfter`), the next pass gives up."));
+  EXPECT_THAT(Cell(), testing::EndsWith("has expired undispatched, the next pass gives up."));
 }
 
 TEST_F(CellsTest, AnOutageThatOutlastsAWaitIsNoOtherCase) {

@@ -115,7 +115,7 @@ bool MeetsTheConditions(const Scenario& scenario) {
   if (cell && sim::FailureCells()[*cell].mode == sim::FailureMode::kLogUnreadable) return false;
   return scenario.others().empty() && scenario.foreign() == Scenario::NOTHING &&
          scenario.clock_ahead_seconds() == 0 && scenario.dropped_assumptions().empty() &&
-         !scenario.world().lingering_pods() &&
+         !scenario.world().lingering_pods() && !scenario.upload_results() &&
          absl::c_none_of(scenario.person(), is_present_at_first);
 }
 

@@ -179,7 +179,7 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
   }
   EXPECT_THAT(rows,
               testing::ElementsAre("0 starts", "1 create Job default/a-*", "-1 restarts",
-                                   "-1 create Job default/a-*",
+                                   "-1 create Job default/a-*2",
                                    "2 update Task default/a (status) [status.job]", "3 converges"));
   EXPECT_THAT(result_.DebugString(), testing::Not(HasSubstr("about to create Job")));
   EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
