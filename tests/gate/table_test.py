@@ -36,7 +36,7 @@ def test_an_unknown_row_is_refused_before_any_scenario_is_loaded(gate):
 def test_explain_knows_the_fields_that_the_table_names(gate):
     cells = "".join(line for line in PAGE.splitlines() if line.startswith(("|", "- ")))
     fields = set(re.findall(r"`(\w+)`", cells)) - set(ROWS)
-    assert "dispatchNotAfter" in fields
+    assert "dispatchStarted" in fields
     for field in sorted(fields):
         assert gate.report(0, f"explain {field}").startswith(f"{field}: a stored field")
 
