@@ -79,6 +79,7 @@ _LIFECYCLE_USERS = [
     "reports/tables",
     "sim",
     "tests/gate",
+    "tests/releases",
     "tools/mutation",
 ]
 

@@ -34,6 +34,7 @@ ALLOWED_INCLUDES = {
     "gate": ("gate", "reports", "engine", "model"),
     "try": ("try", "reports", "engine"),
     "tests/gate": ("model", "engine", "sim", "lifecycle"),
+    "tests/releases": ("tests/releases", "model", "engine", "sim", "lifecycle"),
     "tools/mutation": ("tools/mutation", "model", "engine", "sim", "lifecycle"),
     "cli": ("cli", "reports", "engine"),
     "cli/fuzz": ("engine", "model", "reports", "try"),
