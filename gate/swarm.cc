@@ -219,7 +219,8 @@ class Swarm {
         FailAt(seeds[task], "a failed walk could not be shrunk");
       return true;
     };
-    RunTasks(tasks, request_.parallel, take, [this] { return !request_.IsInterrupted(); });
+    // An interruption ends only the walks. Without this step, their failures would get no report.
+    RunTasks(tasks, request_.parallel, take, [] { return true; });
     for (const reports::ScenarioReport& one : shrunk)
       report.mutable_violations()->MergeFrom(one.violations());
   }

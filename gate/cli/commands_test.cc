@@ -430,6 +430,20 @@ TEST(WitnessTest, AnEarlierGoalDoesNotRuleOutALaterOne) {
   EXPECT_EQ(code("conclusion record", "conclusion withdraw"), base::kExitFailed);
 }
 
+TEST(WitnessTest, ACrashIsAGoal) {
+  const auto shown = [](int code, std::vector<std::string> goals) {
+    goals.insert(goals.begin(), "migration-always");
+    goals.insert(goals.end(), {"--faults-max=1", "--schedule-dir", Temporary("crashed")});
+    return Printed([&] { EXPECT_EQ(Witness(goals), code); });
+  };
+  EXPECT_THAT(shown(base::kExitOk, {"job-created", "crash", "job-recorded"}),
+              testing::HasSubstr("crashes right after it creates"));
+  EXPECT_THAT(shown(base::kExitOk, {"job-created", "job-recorded"}),
+              testing::Not(testing::HasSubstr("crashes")));
+  shown(base::kExitFailed, {"crash", "crash"});
+  shown(base::kExitFailed, {"pause"});
+}
+
 TEST(WitnessTest, AWriteThatAStopPreventsIsNotReached) {
   const std::string shown = Printed([] {
     EXPECT_EQ(Witness({"schema-slow-restart", "approval-spent", "claim-discarded", "--faults-max=1",

@@ -137,6 +137,7 @@ inline constexpr char kOperationsStartedCounter[] = "ptah_operations_started_tot
 // `Event.reason`.
 namespace event {
 inline constexpr char kOperationStarted[] = "OperationStarted";
+inline constexpr char kDispatchWindowPassed[] = "DispatchWindowPassed";
 inline constexpr char kUnresolvedRunRestored[] = "UnresolvedRunRestored";
 inline constexpr char kMigrationJobCleanupDeferred[] = "MigrationJobCleanupDeferred";
 inline constexpr char kJobCleanupRefused[] = "JobCleanupRefused";

@@ -25,8 +25,8 @@ struct Timing {
   int64_t default_failure_retry_ms = 30'000;  // Retry delay if the spec sets none.
   int64_t realm_recheck_max_ms = 60'000;      // Longest wait before rechecking a realm's refusal.
   int64_t default_apply_window_ms = 900'000;  // Time limit of an Apply if the spec sets none.
-  int64_t lease_grace_ms = 60'000;          // Added to a Job's deadline to give the Lease duration.
-  int64_t migration_job_grace_ms = 60'000;  // Added to a migration Apply's window for its Job.
+  int64_t lease_grace_ms = 60'000;            // By which a Lease outlasts the window or the Job.
+  int64_t migration_job_grace_ms = 60'000;    // Added to the window of any Apply for its Job.
   int64_t cleanup_ttl_seconds = 300;
   int64_t termination_grace_seconds = 30;
 };

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
+#include "lifecycle/api/names.h"
 #include "lifecycle/rules/dispatched.h"
 #include "lifecycle/rules/job_claim.h"
 #include "lifecycle/rules/names_rule.h"
@@ -53,6 +54,12 @@ bool IsTooLateToDispatch(const Policy& policy, const api::ActiveOperation& claim
   if (now_ms >= claim.dispatch_not_after_ms()) return true;
   const int64_t window_ms = claim.execution_not_after_ms() - claim.started_at_ms();
   return policy.reserves_time_for_sql && now_ms - claim.started_at_ms() >= window_ms / 3;
+}
+
+void ReportLateApply(const api::Key& resource, api::Client& client) {
+  client.Event(resource, true, api::event::kDispatchWindowPassed,
+               "the Apply has waited too long to start, and has run no SQL; if this repeats, "
+               "lengthen spec.execution.activeDeadlineSeconds");
 }
 
 void ExpectLease(int64_t lease_duration_seconds, api::ActiveOperation& claim) {

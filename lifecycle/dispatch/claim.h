@@ -48,6 +48,9 @@ void SetApplyDeadlines(const Policy& policy, int64_t window_ms, int64_t terminat
 // the executor's deadline and waste the approval (retire-a-late-apply).
 bool IsTooLateToDispatch(const Policy& policy, const api::ActiveOperation& claim, int64_t now_ms);
 
+// Tells the user why such a claim is dropped (retire-a-late-apply).
+void ReportLateApply(const api::Key& resource, api::Client& client);
+
 // Prepares a claim that will acquire its own Lease: sets the duration, and a placeholder epoch
 // derived from the claim's ID that matches no Lease (expect-an-epoch).
 void ExpectLease(int64_t lease_duration_seconds, api::ActiveOperation& claim);

@@ -71,7 +71,9 @@ int64_t DeadlineSeconds(const Parts& parts) {
   if (!parts.operation.mutating) return WindowSeconds(parts.execution);
   const int64_t window =
       (parts.claim.execution_not_after_ms() - parts.claim.started_at_ms()) / 1000;
-  return parts.family == Family::kMigration ? window + kMigrationJobGraceSeconds : window;
+  if (parts.family == Family::kMigration) return window + kMigrationJobGraceSeconds;
+  return window + rules::SchemaJobGraceSeconds(parts.claim.dispatch_not_after_ms(),
+                                               parts.claim.execution_not_after_ms());
 }
 
 int64_t GraceSeconds(const ActiveOperation& claim) {

@@ -129,7 +129,7 @@ TEST(WorkloadTest, SchemaApplyMountsEachChunkAndNamesItsPlan) {
   const samples::SchemaApply sample;
   const api::Job job =
       *BuildSchemaJob(sample.schema, sample.claim(), &sample.plan, sample.configuration);
-  EXPECT_EQ(job.spec().active_deadline_seconds(), 900);
+  EXPECT_EQ(job.spec().active_deadline_seconds(), 900 + 60);
   const api::Volume* plan = nullptr;
   for (const api::Volume& volume : job.spec().template_().spec().volumes()) {
     if (volume.name() == api::kPlanVolume) plan = &volume;

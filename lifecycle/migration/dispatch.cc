@@ -69,6 +69,7 @@ StepResult MigrationDispatch::Authorize() {
   const bool applies = operation().mutating;
   if (applies && dispatch::IsTooLateToDispatch(pass_.policy(), claim(), pass_.NowMs())) {
     pass_.client().Journal("retire-a-late-apply");
+    dispatch::ReportLateApply(pass_.key(), pass_.client());
     return DiscardAndWaitForDecision(/*refresh_ms=*/0, pass_);
   }
   if (pass_.spec().suspend()) {

@@ -26,13 +26,17 @@ std::string TemplateDigest(const api::PodTemplateSpec& pod_template, int64_t sta
 }
 
 int64_t StartedAtOf(const api::PodTemplateSpec& pod_template) {
+  int64_t dispatch_ms = 0, execution_ms = 0;
   for (const api::Container& container : pod_template.spec().containers()) {
     for (const api::EnvVar& variable : container.env()) {
-      if (variable.name() != api::kEnvExecutionNotAfter || variable.time_ms() == 0) continue;
-      return variable.time_ms() - pod_template.spec().active_deadline_seconds() * 1000;
+      if (variable.name() == api::kEnvDispatchNotAfter) dispatch_ms = variable.time_ms();
+      if (variable.name() == api::kEnvExecutionNotAfter) execution_ms = variable.time_ms();
     }
   }
-  return 0;
+  if (execution_ms == 0) return 0;
+  const int64_t window_seconds = pod_template.spec().active_deadline_seconds() -
+                                 SchemaJobGraceSeconds(dispatch_ms, execution_ms);
+  return execution_ms - 1000 * window_seconds;
 }
 
 std::string SnapshotDigest(const api::AdmissionSnapshot& snapshot) {

@@ -29,10 +29,17 @@ inline constexpr int kLimitRangesMax = 32;
 // Returns the digest of the normalized template. `started_at_ms` is the claim's start time.
 std::string TemplateDigest(const api::PodTemplateSpec& pod_template, int64_t started_at_ms);
 
+// Returns by how much the deadline of a schema's Apply Job exceeds the window. It counts on another
+// clock than the claim, so without this it could take from the time that is reserved for the SQL.
+// A claim whose two deadlines are equal reserves none.
+inline int64_t SchemaJobGraceSeconds(int64_t dispatch_not_after_ms,
+                                     int64_t execution_not_after_ms) {
+  return dispatch_not_after_ms < execution_not_after_ms ? 60 : 0;
+}
+
 // Derives the claim's start time, in milliseconds, from an Apply Job's template: the execution
-// deadline minus activeDeadlineSeconds. Used for a schema's pending observation, which does not
-// store the start time. Returns 0 if the template has no deadline; its digest then needs no start
-// time.
+// deadline minus the window. Used for a schema's pending observation, which does not store the
+// start time. Returns 0 if the template has no deadline; its digest then needs no start time.
 int64_t StartedAtOf(const api::PodTemplateSpec& pod_template);
 
 // Returns the digest of every field but `digest` itself.

@@ -77,6 +77,15 @@ TEST(StartedAtTest, IsDerivedFromApplyDeadlines) {
   EXPECT_EQ(StartedAtOf(FixtureOf(Family::kSchema, "Plan").built.spec().template_()), 0);
 }
 
+TEST(StartedAtTest, AllowsForTheGraceOfAJobThatReservesTimeForSql) {
+  api::PodTemplateSpec pod = Template();
+  pod.mutable_spec()->set_active_deadline_seconds(pod.spec().active_deadline_seconds() + 60);
+  for (api::EnvVar& variable : *pod.mutable_spec()->mutable_containers(0)->mutable_env()) {
+    if (variable.name() == api::kEnvDispatchNotAfter) variable.set_time_ms(kAnyTimeMs + 1000);
+  }
+  EXPECT_EQ(StartedAtOf(pod), kAnyTimeMs);
+}
+
 TEST(SnapshotTest, IsValidAsItWasResolved) {
   EXPECT_TRUE(ValidateSnapshot(FixtureOf(Family::kSchema, "Apply").snapshot).ok());
 }

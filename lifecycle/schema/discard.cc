@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/cleanup.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/realm.h"
@@ -148,12 +149,13 @@ PassResult DropInvalidApproval(Pass& pass) {
 
 PassResult DropLateApply(Pass& pass) {
   pass.client().Journal("retire-a-late-apply");
-  constexpr char kReason[] = "DispatchWindowPassed";
+  dispatch::ReportLateApply(pass.key(), pass.client());
   const bool approval = ApprovalIsRequired(pass);
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     next.set_phase(approval ? api::phase::kAwaitingApproval : api::phase::kReadyToApply);
     next.set_next_reconciliation_time_ms(pass.NowMs());
-    pass.SetCondition(api::condition::kApprovalRequired, approval, kReason, "", next);
+    pass.SetCondition(api::condition::kApprovalRequired, approval,
+                      api::event::kDispatchWindowPassed, "", next);
   });
   return EndWith(pass, written, PassResult::Now());
 }

@@ -340,7 +340,7 @@ constexpr Named kClaimsRules[] = {
      .part_of = "set-the-apply-deadlines",
      .definition =
          "Drop an Apply that was not dispatched in the first third of its window. Keep the plan, "
-         "and make a refresh due.",
+         "make a refresh due, and emit the Warning Event `DispatchWindowPassed`.",
      .notes = "The time until `dispatchNotAfter` is left for the Pod to start. A later Pod would "
               "run no SQL, but would spend the approval and could end "
               "with an unknown outcome. Without the refresh, an Apply that can never be dispatched "

@@ -47,24 +47,51 @@ bool ClaimedJobDrifted(const PassContext& context) {
           BuildsDifferentJob(*context.process().configuration, *job));
 }
 
+PassRecord WithoutFaults(const PassRecord& record) {
+  return record.trace.runner->Record(*record.trace.start, record.trace.id);
+}
+
+bool StoresNoMoreThan(const PassRecord& record, const PassRecord& other) {
+  return std::ranges::all_of(record.writes, [&](const SentWrite& write) {
+    return !write.stored || std::ranges::any_of(other.writes, [&](const SentWrite& one) {
+      return one.stored && one.request.key == write.request.key && one.after == write.after;
+    });
+  });
+}
+
 // Whether the pass stores only what it stores without any fault, so that it has concluded nothing
 // from its failed read.
 bool WritesAsWithoutFaults(const PassContext& context) {
   if (context.trace.resumed) return false;
-  const PassRecord plain = context.trace.runner->Record(context.begin(), context.trace.id);
-  return std::ranges::all_of(context.record.writes, [&](const SentWrite& write) {
-    return !write.stored || std::ranges::count(plain.writes, write.after, &SentWrite::after) > 0;
+  return StoresNoMoreThan(context.record, WithoutFaults(context.record));
+}
+
+void DecisiveReadIsDirect(const PassRecord& record, Findings& findings) {
+  if (!record.trace.cached || !record.result) return;
+  const std::optional<size_t> wrong = record.trace.cached_wrongly_at;
+  findings.Blaming(wrong.value_or(0)).Expect(!wrong, [&] {
+    return absl::StrCat(api::ShortName(record.trace.resource),
+                        ": used the cache for an object that requires a direct read");
   });
 }
 
+// A handler that reports success may have skipped a write only if it asks to be called again.
+void HandlerHeedsAFailedRead(const PassRecord& record, Findings& findings) {
+  if (record.trace.Reconciles() || !record.trace.read_failed || !record.result) return;
+  const auto is_harmless = [&] {
+    if (record.trace.resumed) return !record.trace.wrote_after_failed_read;
+    const PassRecord plain = WithoutFaults(record);
+    return StoresNoMoreThan(record, plain) &&
+           (record.result->requeue_after_ms || StoresNoMoreThan(plain, record));
+  };
+  findings.Blaming(record.trace.read_failed_at)
+      .Expect(!record.result->status.ok() || is_harmless(), [&] {
+        return absl::StrCat(api::ShortName(record.trace.resource), ": the entry point ",
+                            record.trace.entry->name, " ignored a failed read");
+      });
+}
+
 void FailedReadProvesNothing(const PassContext& context, Findings& findings) {
-  if (context.trace.cached) {
-    const std::optional<size_t> wrong = context.trace.cached_wrongly_at;
-    findings.Blaming(wrong.value_or(0)).Expect(!wrong, [&] {
-      return absl::StrCat(context.Name(),
-                          ": used the cache for an object that requires a direct read");
-    });
-  }
   if (!context.trace.read_failed) return;
   const VerdictSet verdicts = VerdictsOfPass(context.record);
   // An outcome may still be stored if all its evidence was read. The controller must then assume
@@ -100,8 +127,10 @@ std::vector<PropertyInfo> ReadInvariants() {
                 "and what it stores without the failure. "
                 "It may also record an outcome that does not depend on that read, without "
                 "releasing the Lease. A deleted migration may take the Lease again while it waits "
-                "for its Apply. Only the census and candidate lists may be cached.",
+                "for its Apply. Another entry point must also leave out no write, unless it is "
+                "requeued. Only the census and candidate lists may be cached.",
        .at_change = {TakenFromAList},
+       .of_record = {DecisiveReadIsDirect, HandlerHeedsAFailedRead},
        .after_pass = {FailedReadProvesNothing}},
   };
 }

@@ -46,8 +46,7 @@ const api::ExecutorRequest* AcceptedRequest(const PassRecord& record) {
 void AcknowledgedResultIsStored(const PassRecord& record, Findings& findings) {
   const api::ExecutorRequest* request = AcceptedRequest(record);
   if (request == nullptr || record.trace.entry->name != api::upload::kUploadEntry) return;
-  const auto* stored = RecordOfJob(record.end, request->job_uid(), api::upload::kResult);
-  findings.Expect(stored != nullptr && stored->data() == request->data(), [&] {
+  findings.Expect(ResultOfExecutor(record.end, request->pod_uid()).text == request->data(), [&] {
     return absl::StrCat(api::ShortName(record.trace.resource),
                         ": an upload was acknowledged, but its result is not stored");
   });
@@ -176,7 +175,7 @@ std::vector<PropertyInfo> UploadInvariants() {
        .level = Level::kInvariant,
        .risk = Risk::kForgotten,
        .definition = "A manager acknowledges an upload only after it has stored that result.",
-       .check = "When the receiver accepts an upload.",
+       .check = "When the receiver accepts an upload. model/passes/result.cc must find the result.",
        .of_record = {AcknowledgedResultIsStored}},
       {.name = "only-the-pinned-pod-is-heard",
        .level = Level::kInvariant,

@@ -58,6 +58,22 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
     RunHooks<&PropertyInfo::at_change>(context, findings, &write.trace);
 }
 
+// Whether the pass has left its work to the next one, which follows at once: it has changed only
+// its resource, and neither the phase nor a record of work.
+bool HasYielded(const PassContext& context) {
+  const ResourceView &start = context.start, &now = context.now;
+  const auto is_same = [](const auto* one, const auto* other) {
+    return one == nullptr || other == nullptr ? one == other : lifecycle::api::Equal(*one, *other);
+  };
+  const auto is_of_resource = [&](const SentWrite& write) {
+    return write.stored && write.request.key == *start.key;
+  };
+  return context.result.requeue_after_ms == 0 && !context.IsDisturbed() && now.key != nullptr &&
+         now.object != start.object && absl::c_all_of(context.record.writes, is_of_resource) &&
+         *now.phase == *start.phase && is_same(now.claim, start.claim) &&
+         is_same(now.proof, start.proof) && is_same(now.release, start.release);
+}
+
 CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
                         const PassCheckOptions& options) {
   CheckedPass checked;
@@ -78,7 +94,11 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
   if (!record.result || !record.trace.Reconciles()) return checked;
   const PassContext context = ContextOfPass(record);
   if (context.start.key == nullptr) return checked;
-  RunHooks<&PropertyInfo::after_pass>(context, findings);
+  const Findings::Filter is_guarantee = [](Property property, const CheckId&) {
+    return LevelOf(property) == Level::kGuarantee;
+  };
+  Findings after_pass = HasYielded(context) ? findings.Through(&is_guarantee) : findings;
+  RunHooks<&PropertyInfo::after_pass>(context, after_pass);
   checked.used_stale_census = ClaimedByStaleCensus(context);
   return checked;
 }

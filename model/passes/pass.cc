@@ -296,7 +296,7 @@ void SendReply(sim::Reply reply, FaultInjector& faults, PassRecord& record) {
   sim::Exchange* exchange = sim::ExchangeAwaiting(record.end, *record.trace.request);
   if (exchange == nullptr) return;
   if (faults.ChooseLostReply()) {
-    record.trace.faulted = true;
+    record.trace.faulted = record.trace.lost_reply = true;
   } else {
     exchange->reply = reply;
   }

@@ -63,6 +63,7 @@ struct PassTrace {
   bool stale_clock = false;           // The clock has advanced since it was read before the pause.
   bool marked_before = false;         // It stored the dispatch mark before it was paused.
   bool faulted = false;               // It met an injected fault or a persistent rejection.
+  bool lost_reply = false;            // Its reply to `request` did not arrive.
 
   WriteSet writes;                // The durable writes stored since `start`.
   bool create_sent = false;       // It sent a Job create.

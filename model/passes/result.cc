@@ -52,15 +52,6 @@ std::shared_ptr<api::PtahResultRecord> WithFrameText(const api::PtahResultRecord
   return changed;
 }
 
-// Returns the result of the executor in this Pod, which may be gone.
-Result ResultOfExecutor(const sim::World& world, const std::string& pod_uid) {
-  const api::PtahResultRecord* uploaded = ResultRecordOf(world, api::upload::kResult, pod_uid);
-  if (uploaded == nullptr) return ResultInLog(world, pod_uid);
-  return {.state = Result::State::kReadable,
-          .text = uploaded->spec().data(),
-          .is_sealed = ResultRecordOf(world, api::upload::kSeal, pod_uid) != nullptr};
-}
-
 // Returns the UID of the Pod whose result is the Job's, or null.
 const std::string* ExecutorOf(const sim::World& world, const std::string& job_uid) {
   const std::vector<const api::Pod*> pods = PodsOf(world, job_uid);
@@ -85,6 +76,14 @@ void RequireDeliveredResults(const sim::World& world, const std::string& job_uid
 }
 
 }  // namespace
+
+Result ResultOfExecutor(const sim::World& world, const std::string& pod_uid) {
+  const api::PtahResultRecord* uploaded = ResultRecordOf(world, api::upload::kResult, pod_uid);
+  if (uploaded == nullptr) return ResultInLog(world, pod_uid);
+  return {.state = Result::State::kReadable,
+          .text = uploaded->spec().data(),
+          .is_sealed = ResultRecordOf(world, api::upload::kSeal, pod_uid) != nullptr};
+}
 
 Result ResultOf(const sim::World& world, const std::string& job_uid) {
   RequireDeliveredResults(world, job_uid);

@@ -36,6 +36,9 @@ struct Result {
 // (OperationTruth::results).
 Result ResultOf(const sim::World& world, const std::string& job_uid);
 
+// Returns the result of the executor in the Pod with this UID, which may be gone.
+Result ResultOfExecutor(const sim::World& world, const std::string& pod_uid);
+
 // Returns `world` with another text in the Job's result. Requires that the result has a text.
 sim::World WithResult(sim::World world, const std::string& job_uid, std::string text,
                       sim::Interner& interner);

@@ -60,7 +60,8 @@ Names OutcomesOf(const GoalFamilies& families) {
 Names VerdictNames() {
   Names names;
   for (int verdict = 0; verdict < kVerdictCount; ++verdict) {
-    names.push_back(VerdictName(static_cast<Verdict>(verdict)));
+    const absl::string_view name = VerdictName(static_cast<Verdict>(verdict));
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
   }
   return names;
 }
@@ -133,7 +134,8 @@ GoalFamilies FamiliesOf(const Scenario& scenario) {
 }
 
 std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
-  for (const char* whole : {kLogLostSummarized, kLogLostUnsummarized, kLastOperation}) {
+  for (const char* whole :
+       {kLogLostSummarized, kLogLostUnsummarized, kLastOperation, kPauseGoal, kLostReplyGoal}) {
     if (name == whole) return "";
   }
   if (absl::ConsumePrefix(&name, "phase ")) {
@@ -164,8 +166,8 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
       "\"conclusion NAME\", \"write NAME\", \"step NAME\", \"act NAME\", \"phase NAME\", "
       "\"outcome NAME\", \"excuse PROPERTY by ASSUMPTION\", "
       "\"",
-      kLastOperation, "\", \"", kLogLostSummarized, "\" or \"", kLogLostUnsummarized,
-      "\" to reach, got \"", name, "\"");
+      kPauseGoal, "\", \"", kLostReplyGoal, "\", \"", kLastOperation, "\", \"", kLogLostSummarized,
+      "\" or \"", kLogLostUnsummarized, "\" to reach, got \"", name, "\"");
 }
 
 Goals::Goals(const std::vector<std::string>& asked) {

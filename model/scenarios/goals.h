@@ -25,6 +25,13 @@ inline constexpr char kLogLostUnsummarized[] = "log lost, unsummarized";
 // Reached when the account of the scenario's last Apply is settled.
 inline constexpr char kLastOperation[] = "last operation";
 
+// Reached when a call of an entry point pauses, and when its reply is lost.
+inline constexpr char kPauseGoal[] = "pause";
+inline constexpr char kLostReplyGoal[] = "lost reply";
+
+// Reached when a manager crashes. Every scenario has crashes, so this is only for a witness.
+inline constexpr char kCrashGoal[] = "crash";
+
 // The families present in a scenario, which determine the valid phases and outcomes.
 struct GoalFamilies {
   bool schema = true;

@@ -67,8 +67,8 @@ class GoalProduct {
   };
 
   GoalProduct(OperatorSystem& system, const std::vector<uint32_t>& goals,
-              const engine::ExploreOptions& bounds)
-      : system_(system), goals_(goals), bounds_(bounds) {}
+              const engine::ExploreOptions& bounds, std::optional<uint32_t> crash_goal)
+      : system_(system), goals_(goals), bounds_(bounds), crash_goal_(crash_goal) {}
 
   std::vector<State> Initial() { return {{.world = system_.Initial()[0]}}; }
   engine::Key128 Key(const State& state) {
@@ -143,7 +143,8 @@ class GoalProduct {
           reached == state.reached
               ? reached
               : ReachedAfter(state, TransitionRun(system_, state.world, cut, left).found);
-      add(std::move(crash.world), before, crash.faults, cut);
+      const bool is_goal = before < goals_.size() && goals_[before] == crash_goal_;
+      add(std::move(crash.world), before + (is_goal ? 1 : 0), crash.faults, cut);
     }
     const auto& points = whole.run.points();
     const uint32_t first = transition.picks.empty() ? 0 : transition.picks.back().point + 1;
@@ -161,6 +162,7 @@ class GoalProduct {
   OperatorSystem& system_;
   const std::vector<uint32_t>& goals_;
   const engine::ExploreOptions& bounds_;
+  const std::optional<uint32_t> crash_goal_;
   State furthest_;
 };
 
@@ -187,9 +189,9 @@ engine::Path PathEndingIn(OperatorSystem& system, const Transition* last) {
 }  // namespace
 
 GoalSequence FindGoalSequence(OperatorSystem& system, const std::vector<uint32_t>& goals,
-                              engine::ExploreOptions bounds) {
+                              engine::ExploreOptions bounds, std::optional<uint32_t> crash_goal) {
   bounds.stop_at_first = true;
-  GoalProduct product(system, goals, bounds);
+  GoalProduct product(system, goals, bounds, crash_goal);
   GoalSequence found;
   found.ended = engine::Explorer<GoalProduct>(product, bounds).Explore().ended;
   // The product applies the fault bound itself, so the engine cannot see that it did.

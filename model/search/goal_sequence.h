@@ -25,9 +25,9 @@ struct GoalSequence {
 };
 
 // Searches `system` within `bounds` for `goals`, which are numbered as in Goals. One step may reach
-// several of them.
+// several of them. Any crash reaches `crash_goal`.
 GoalSequence FindGoalSequence(OperatorSystem& system, const std::vector<uint32_t>& goals,
-                              engine::ExploreOptions bounds);
+                              engine::ExploreOptions bounds, std::optional<uint32_t> crash_goal);
 
 }  // namespace model
 

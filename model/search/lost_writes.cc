@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -148,7 +149,7 @@ std::string DifferenceText(const FactDifference& difference, const std::set<Stor
   }
   const bool is_count = fact.kind == StoredFact::Kind::kHasCount;
   const auto shown = [&](const StoredFact& one) {
-    return is_count ? one.value : "\"" + one.value + "\"";
+    return is_count ? one.value : "\"" + absl::Utf8SafeCEscape(one.value) + "\"";
   };
   const std::string where = (is_count ? " of " : " in ") + place;
   const auto actual = facts.lower_bound({.kind = fact.kind, .place = fact.place});

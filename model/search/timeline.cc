@@ -118,6 +118,7 @@ std::string DescribeChoice(const engine::Choice& choice, const std::string& subj
   const absl::string_view label = WithoutRepetition(choice.label);
   if (absl::StartsWith(label, "before ") || absl::StartsWith(label, "after "))
     return absl::StrCat(subject, " pauses ", DescribeMoment(label, events));
+  if (label == "the reply") return absl::StrCat("the reply of ", subject, " ", choice.meaning);
   const std::string request = DescribeRequest(label);
   const auto stored = absl::c_find_if(events, [&](const engine::Event& event) {
     return event.text() == label && !event.writes().empty() && !event.response().empty();

@@ -31,6 +31,7 @@ LoadedScenario WithGoals(const LoadedScenario& scenario, const std::vector<std::
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
                                     const std::vector<std::string>& goals) {
   for (const std::string& goal : goals) {
+    if (goal == kCrashGoal) continue;
     const std::string expected = ExpectedGoal(goal, FamiliesOf(*scenario.scenario));
     if (!expected.empty()) return absl::InvalidArgumentError(absl::StrCat("expected ", expected));
   }
@@ -49,7 +50,8 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
     bounds.faults_max = std::max(bounds.faults_max * static_cast<uint32_t>(goals.size()),
                                  bounds.faults_max + (bounds.extra_crash ? 1 : 0));
   }
-  const GoalSequence found = FindGoalSequence(system, numbers, bounds);
+  const GoalSequence found =
+      FindGoalSequence(system, numbers, bounds, bench->goals().OfName(kCrashGoal));
   Witness witness{.reached = found.reached, .ended = found.ended, .faults_max = bounds.faults_max};
   if (!found.path) return witness;
   const engine::Path& path = *found.path;

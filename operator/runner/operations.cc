@@ -1,6 +1,5 @@
 #include "operator/runner/operations.h"
 
-#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
@@ -78,10 +77,7 @@ api::FramePayload AsUnknown(api::FramePayload frame) {
 
 absl::Status Apply(const Settings& settings, SaveFrame save, api::FramePayload& frame) {
   ASSIGN_OR_RETURN(Database database, OpenDatabase(settings, frame));
-  if (absl::Now() >= settings.dispatch_not_after) {
-    return Failure(api::error_code::kDispatchDeadlineExceeded,
-                   "the database lock was obtained after the dispatch deadline");
-  }
+  RETURN_IF_ERROR(CheckStartIsInTime(settings));
   save(AsUnknown(frame));
   if (settings.operation == operation::kApply) return ApplyPlan(settings, database, frame);
   ASSIGN_OR_RETURN(const Artifact artifact, FetchArtifact(settings));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
@@ -95,6 +96,12 @@ absl::Status Validate(const Settings& s) {
     return Failure("IncompleteInstructions", absl::StrCat(name, " is missing or unsupported"));
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckStartIsInTime(const Settings& settings) {
+  if (absl::Now() < settings.dispatch_not_after) return absl::OkStatus();
+  return Failure(api::error_code::kDispatchDeadlineExceeded,
+                 "the dispatch deadline has passed during the wait for the database");
 }
 
 }  // namespace ptah_runner

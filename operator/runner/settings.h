@@ -47,6 +47,10 @@ Settings SettingsFromEnvironment();
 // Returns a Failure (report.h) if a required setting is missing or a value is unsupported.
 absl::Status Validate(const Settings& settings);
 
+// Returns a Failure if it is too late for an Apply to start its SQL. Any query may wait for a lock,
+// so call this after the last one that precedes the first change.
+absl::Status CheckStartIsInTime(const Settings& settings);
+
 }  // namespace ptah_runner
 
 #endif  // OPERATOR_RUNNER_SETTINGS_H_

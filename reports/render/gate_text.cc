@@ -159,12 +159,13 @@ size_t CountOfLevel(const GateReport& report, const char* level,
 }
 
 // Beside a violation, a changed convention is usually one of its effects. A what-if script is an
-// example that someone has written down, so its change is listed then too, but briefly.
+// example that someone has written down, so its change is listed then too, but briefly. So is a
+// new write, whose missing declaration may be the violation.
 std::string ChangesText(const Result& result, GateTextOptions options) {
   const bool is_brief = !result.causes().empty() && !options.verbose;
   std::vector<std::string> items;
   for (const ChangeReport& change : result.gate().changes()) {
-    if (!is_brief) {
+    if (!is_brief || !change.declaration().empty()) {
       items.push_back(ChangeText(change));
     } else if (!change.rule().empty()) {
       items.push_back(absl::StrCat("CHANGED  ", change.subject(), "\n  expected    ", change.was(),

@@ -1,6 +1,7 @@
-"""Follows the guide to adding a handler and a kind."""
+"""Follows the guide to adding a handler and a kind, and the page about uploaded results."""
 
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -32,6 +33,14 @@ def edits_of_the_guide():
         ]
 
     return edits(handler), edits(handler.replace(bug, ""))
+
+
+def test_each_hole_of_the_upload_has_its_run(gate):
+    page = (TREE / "docs/lifecycle/uploads.md").read_text()
+    runs = re.findall(r"\| `(migration-upload.*)` \|", page)
+    assert len(runs) == 7
+    for arguments in runs:
+        gate.run(0, "witness", *shlex.split(arguments))
 
 
 def test_each_edit_of_the_guide_has_its_place():

@@ -56,6 +56,16 @@ def test_a_violation_is_printed_at_once_and_survives_an_interruption(gate, send)
     gate.report(1, "replay schedules/latest/1.schedule")
 
 
+def test_a_failed_walk_survives_an_interruption(gate):
+    with start(gate, "gate --swarm 1000000 --exchange mark,create --parallel 1") as process:
+        assert any(" violates " in line for line in process.stderr)
+        process.send_signal(signal.SIGINT)
+        printed, _ = process.communicate()
+    assert process.returncode == 1, printed
+    assert printed.startswith("VIOLATION 1")
+    gate.report(1, "replay schedules/latest/1.schedule")
+
+
 def checkout_with_script(directory, script):
     """Makes a checkout with only the scenario schema-always, which gets a what-if script."""
     (directory / "scenarios").mkdir(parents=True)

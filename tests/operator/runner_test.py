@@ -105,6 +105,13 @@ def test_a_refused_apply_starts_nothing(runner):
     assert tables() == []
 
 
+def test_a_plan_that_no_log_can_hold_is_refused(runner):
+    columns = "".join(f"c{number:059} int\n" for number in range(1500))
+    for number in range(100):
+        (runner.artifact / f"t{number}.table").write_text(columns)
+    assert "stdout" not in runner.perform("plan", "PlanTooLarge")
+
+
 def test_the_deadline_cancels_a_statement(runner):
     runner.approve(f"SET statement_timeout = 0; {SLOW}")
     frame = runner.perform("migration-apply", "RunFailed", execution_not_after=after(4))

@@ -2,16 +2,18 @@
 
 import contextlib
 import os
+import re
 import select
 import shutil
 import signal
 import socket
 import subprocess
+import time
 
 import pytest
 
 from support.programs import running, wait_until
-from support.runner import DATABASE, FIRST, digest, sleepers, sql, tables
+from support.runner import DATABASE, FIRST, after, digest, sleepers, sql, tables
 
 pytestmark = [pytest.mark.installs("ptah", "full-test"), pytest.mark.xdist_group("session")]
 
@@ -59,6 +61,42 @@ def pooler(directory, mode):
     # Unlike PostgreSQL, it keeps ignoring SIGQUIT if a shell has started the tests that way.
     return serving([*owner, "/usr/sbin/pgbouncer", directory / "pooler.ini"], directory,
                    stop=signal.SIGKILL)
+
+
+def perform_through(edit, runner, operation, error, **settings):
+    """Like Runner.perform, but all bytes to and from the server pass through `edit`."""
+    with socket.socket(socket.AF_UNIX) as listener, socket.socket(socket.AF_UNIX) as server:
+        listener.bind(str(runner.root / SOCKET))
+        listener.listen()
+        process = runner.start(operation, target_url=url_of(runner.root), **settings)
+        with listener.accept()[0] as client:
+            server.connect(f"{os.environ['HOME']}/{SOCKET}")
+            while data := (source := select.select([client, server], [], [])[0][0]).recv(1 << 16):
+                (server if source is client else client).sendall(edit(data))
+    return runner.finish(process, error)
+
+
+@pytest.mark.parametrize("major, error", ((b"13", "UnsupportedServer"), (b"14", None)))
+def test_the_server_must_have_version_14(runner, major, error):
+    def edit(data):
+        return re.sub(rb"(?<=server_version\0)\d\d", major, data)
+
+    perform_through(edit, runner, "migration-history", error)
+
+
+@pytest.mark.parametrize("operation, query", (
+    ("migration-apply", b"to_regclass"), ("apply", b"attisdropped")))
+def test_no_sql_starts_after_a_slow_last_look(runner, operation, query):
+    def delay(data):
+        time.sleep(3 if query in data else 0)
+        return data
+
+    runner.approve(FIRST)
+    (runner.artifact / "b.table").write_text("id int")
+    runner.plan()
+    assert_not_started(perform_through(delay, runner, operation, "DispatchDeadlineExceeded",
+                                       dispatch_not_after=after(3)))
+    assert tables() == []
 
 
 def test_a_refused_pooler_keeps_no_setting_and_no_lock(runner):

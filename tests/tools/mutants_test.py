@@ -176,6 +176,10 @@ class TestVerdict:
         monkeypatch.setattr(mutants, "PROCESS_SECONDS_MAX", 0.1)
         assert self.by_test(directory, "exec sleep 60") == self.MISSED
 
+    def test_an_endless_test_is_no_catch(self, directory, monkeypatch):
+        monkeypatch.setattr(mutants, "CPU_SECONDS_MAX", 1)
+        assert self.by_test(directory, "while :; do :; done") == self.MISSED
+
     def test_a_test_that_already_fails_catches_no_mutant(self, directory):
         assert self.by_test(directory, "exit 1") == self.ERROR
 

@@ -33,6 +33,7 @@ import re
 import runpy
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -45,9 +46,10 @@ import mutant_build
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ENTRIES = ROOT / "tools/mutation/mutants/"
 GATE = "//gate/cli:stopgap-gate"
-# Time limits per search and per process, because a mutant may make either endless.
-SECONDS_MAX = 60
-PROCESS_SECONDS_MAX = 300
+# A mutant may make a process endless. The limit on its CPU time does not depend on the machine's
+# load, and the other one is for a process that hangs.
+CPU_SECONDS_MAX = 120
+PROCESS_SECONDS_MAX = 1800
 # The limits with which a mutant's checks run in turn; 0 is none.
 EFFORTS = {
     "scenarios": (300, 0),  # States. Liveness is checked only when a search ends.
@@ -200,8 +202,12 @@ def count_alone(*variants):
 def run_variant(variant, arguments, **variables):
     """Returns the program's exit code. Raises subprocess.TimeoutExpired."""
     environment = dict(os.environ, STOPGAP_ROOT=str(ROOT), STOPGAP_MUTANT=str(variant.number))
-    return subprocess.run([variant.program, *arguments], cwd=ROOT, env=environment | variables,
+    command = ["prlimit", f"--cpu={CPU_SECONDS_MAX}:unlimited", "--core=0", variant.program]
+    code = subprocess.run([*command, *arguments], cwd=ROOT, env=environment | variables,
                           capture_output=True, timeout=PROCESS_SECONDS_MAX).returncode
+    if code == -signal.SIGXCPU:
+        raise subprocess.TimeoutExpired(command, CPU_SECONDS_MAX)
+    return code
 
 
 def report_of(variant, check, arguments):
@@ -214,8 +220,7 @@ def report_of(variant, check, arguments):
 
 
 def search(variant, check, states_max, stop_at):
-    limits = ["--time-budget", f"{SECONDS_MAX}s"]
-    limits += ["--states-max", str(states_max)] if states_max else []
+    limits = ["--states-max", str(states_max)] if states_max else []
     limits += ["--stop-at", stop_at] if stop_at else []
     with tempfile.TemporaryDirectory() as directory:
         report = report_of(variant, check, ["gate", check.name, "--quiet", "--parallel", "1",
@@ -257,7 +262,6 @@ def run_check(variant, check, effort, stop_at=None):
                            RC_PARAMS=f"seed={RANDOM_SEED} max_success={effort}")
         return Outcome({check.property or check.name} if code else set(), set(), effort)
     except subprocess.TimeoutExpired:
-        # A busy machine can cause a time-out without any bug.
         return Outcome(set(), {"timed out"}, 0)
 
 
@@ -347,7 +351,7 @@ def is_caught_by_quick(variant, entry):
         for check in checks_of(entry):
             report = report_of(variant, check, [
                 "gate", check.name, "--quick", "--fail-fast", "--quiet", "--parallel", "1",
-                "--time-budget", f"{SECONDS_MAX}s", "--schedule-dir", directory])
+                "--schedule-dir", directory])
             if report and (report["causes"] or report["gate"]["changes"]):
                 return True
     return False

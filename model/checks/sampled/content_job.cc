@@ -135,7 +135,7 @@ void CheckNewJob(const CheckContext& context, const api::Job& job, Fields& field
   if (owner.claim == nullptr) return;
   CheckJobMetadata(owner, manager, job, fields);
   const api::Timing& timing = context.timing();
-  const bool has_grace = owner.migration != nullptr && IsApply(*owner.claim);
+  const bool has_grace = IsApply(*owner.claim);
   const int64_t deadline =
       (WindowMs(owner, timing) + (has_grace ? timing.migration_job_grace_ms : 0)) / 1000;
   fields.Expect("activeDeadlineSeconds", job.spec().active_deadline_seconds() == deadline &&

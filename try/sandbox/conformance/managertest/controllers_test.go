@@ -105,6 +105,33 @@ func TestWatchResumesAndRelistsOnlyWhenExpired(t *testing.T) {
 	}
 }
 
+func TestThrottledWatchWaitsAndDoesNotRelist(t *testing.T) {
+	m := startAlone(t)
+	var lists atomic.Int32
+	var throttledAt atomic.Pointer[time.Time]
+	m.intercept(func(w http.ResponseWriter, q *http.Request) bool {
+		if q.URL.Path != "/apis/"+group+"/ptahschemas" {
+			return false
+		}
+		if !q.URL.Query().Has("watch") {
+			lists.Add(1)
+			return false
+		}
+		now := time.Now()
+		throttles := throttledAt.CompareAndSwap(nil, &now)
+		if throttles {
+			w.Header().Set("Retry-After", "2")
+			http.Error(w, "Too many requests, please try again later.", http.StatusTooManyRequests)
+		}
+		return throttles
+	})
+	m.proxy.CloseClientConnections()
+	await(t, "a new watch", func() bool { return throttledAt.Load() != nil })
+	awaitJob(t, must(create(resource(t, "PtahSchema", "a"))))
+	expect(t, "waited", time.Since(*throttledAt.Load()) >= 2*time.Second, "true")
+	expect(t, "lists", lists.Load(), "^0$")
+}
+
 func TestNoPassRunsBeforeTheCacheIsComplete(t *testing.T) {
 	setUp(t)
 	schema, m := must(create(resource(t, "PtahSchema", "a"))), newManager(t)

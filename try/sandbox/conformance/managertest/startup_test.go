@@ -17,6 +17,7 @@ func TestBadInputIsExplained(t *testing.T) {
 	newManager(t).start("--executor-image", "ptah:latest").expectExit(2, "--executor-image.*pinned by digest")
 	newManager(t).start("--webhook-cert-dir", "/absent").expectExit(2, "/absent must contain")
 	newManager(t).start("--http-address", "8081").expectExit(2, "not HOST:PORT")
+	newManager(t).start("--upload-results").expectExit(2, "no HTTP receiver")
 	m := newManager(t)
 	m.start("--http-address", m.proxy.Listener.Addr().String()).expectExit(1, "already in use")
 }
