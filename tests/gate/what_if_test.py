@@ -29,7 +29,8 @@ def test_a_failing_script_prints_its_line_and_both_values(gate, directory):
         '  script: "pass; claim.type == Verify"\n'
         '  script: "pass; claim.type == Apply"\n'
         '}\n')
-    printed = gate.report(4, "gate migration-full-spec-from-start --quick", directory)
+    # With --quick, the gate would go on to search for a harm.
+    printed = gate.report(4, "gate migration-full-spec-from-start", directory)
     assert re.findall(r"the what-if script at (\S+)", printed) == [
         f"{SCRIPTS}/migration/wrong.scripts:4"]
     assert re.search(r"expected +claim.type == Apply\n +actual +claim.type is Verify\n", printed)
