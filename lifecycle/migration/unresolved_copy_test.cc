@@ -5,9 +5,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "lifecycle/api/names.h"
+#include "lifecycle/api/digest.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/testing/migration_fixture.h"
 #include "rapidcheck/gtest.h"
 
 namespace lifecycle::migration {
@@ -16,13 +15,14 @@ namespace {
 api::UnresolvedRun Record() {
   api::UnresolvedRun record;
   record.set_outcome("Unknown");
-  record.set_operation_id(TestDigest('1'));
+  record.set_operation_id(api::DigestOf("operation"));
   record.set_job_name("job");
   record.set_job_uid("job-uid");
   record.mutable_plan_ref()->set_name("plan");
   record.mutable_plan_ref()->set_uid("plan-uid");
-  record.set_target_identity_digest(TestDigest('d'));
-  record.mutable_dispatched_by()->set_controller_image("registry.example/m@" + TestDigest('2'));
+  record.set_target_identity_digest(api::DigestOf("database"));
+  record.mutable_dispatched_by()->set_controller_image("registry.example/m@" +
+                                                       api::DigestOf("image"));
   record.mutable_dispatched_by()->set_controller_revision("r1");
   record.mutable_dispatched_by()->set_controller_state_version(1);
   record.mutable_dispatched_by()->set_ptah_version("1.0.0");
@@ -84,110 +84,6 @@ TEST(UnresolvedCopyTest, ReadingIsStrict) {
     SCOPED_TRACE(what);
     EXPECT_FALSE(ReadCopy(value).ok());
   }
-}
-
-class HoldCopyTest : public ::testing::Test {
- protected:
-  HoldCopyTest() : fixture_("Always") {}
-
-  void SetCopy(const std::string& value) {
-    fixture_.EditMigration([&](api::PtahMigration& migration) {
-      (*migration.mutable_metadata()->mutable_annotations())[api::annotation::kUnresolvedRun] =
-          value;
-    });
-  }
-  void SetRecord(const api::UnresolvedRun& record) {
-    fixture_.EditMigration([&](api::PtahMigration& migration) {
-      *migration.mutable_status()->mutable_unresolved_run() = record;
-      migration.mutable_status()->set_phase(api::phase::kBlocked);
-      if (migration.metadata().finalizers().empty()) {
-        migration.mutable_metadata()->add_finalizers(api::kMigrationFinalizer);
-      }
-    });
-  }
-  bool HasCopy() const {
-    return fixture_.migration().metadata().annotations().count(api::annotation::kUnresolvedRun) > 0;
-  }
-  std::string CopyText() const {
-    return fixture_.migration().metadata().annotations().at(api::annotation::kUnresolvedRun);
-  }
-
-  MigrationFixture fixture_;
-};
-
-TEST_F(HoldCopyTest, RecordAndEqualCopyAreLeftAlone) {
-  SetRecord(Record());
-  SetCopy(WriteCopy(Record()));
-  fixture_.Pass();
-  EXPECT_TRUE(fixture_.store.changes().empty());
-}
-
-TEST_F(HoldCopyTest, AMissingCopyIsRewrittenFromStatus) {
-  SetRecord(Record());
-  fixture_.Pass();
-  EXPECT_EQ(CopyText(), WriteCopy(Record()));
-}
-
-TEST_F(HoldCopyTest, ADifferentCopyIsRewrittenFromStatus) {
-  SetRecord(Record());
-  SetCopy("{}");
-  fixture_.Pass();
-  EXPECT_EQ(CopyText(), WriteCopy(Record()));
-}
-
-TEST_F(HoldCopyTest, AnUnreadableCopyBlocksAndIsLeftAlone) {
-  SetCopy("{\"new\":1}");
-  const api::PassResult result = fixture_.Pass();
-  EXPECT_EQ(fixture_.status().phase(), api::phase::kBlocked);
-  EXPECT_FALSE(fixture_.status().has_active_operation());
-  EXPECT_EQ(CopyText(), "{\"new\":1}");
-  EXPECT_EQ(result.requeue_after_ms, fixture_.timing.default_interval_ms);
-  // Blocked is written only once (no-spin).
-  fixture_.store.ForgetWrites();
-  EXPECT_EQ(fixture_.Pass().requeue_after_ms, fixture_.timing.default_interval_ms);
-  EXPECT_TRUE(fixture_.store.changes().empty());
-}
-
-TEST_F(HoldCopyTest, ACopyOfTheResolvedRunIsRemoved) {
-  fixture_.EditMigration([&](api::PtahMigration& migration) {
-    migration.mutable_status()->mutable_resolved_run()->set_operation_id(TestDigest('1'));
-  });
-  SetCopy(WriteCopy(Record()));
-  fixture_.Pass();
-  EXPECT_FALSE(HasCopy());
-  EXPECT_FALSE(fixture_.status().has_unresolved_run());
-}
-
-TEST_F(HoldCopyTest, ACopyOfTheLiveClaimIsLeftAlone) {
-  fixture_.PassUntilClaimed("Apply");
-  api::UnresolvedRun record = Record();
-  record.set_operation_id(fixture_.claim().id());
-  SetCopy(WriteCopy(record));
-  fixture_.Pass();
-  EXPECT_TRUE(HasCopy());
-  EXPECT_FALSE(fixture_.status().has_unresolved_run());
-}
-
-TEST_F(HoldCopyTest, AnyOtherCopyIsTheRecordAndIsRestored) {
-  SetCopy(WriteCopy(Record()));
-  const api::PassResult result = fixture_.Pass();
-  ASSERT_TRUE(fixture_.status().has_unresolved_run());
-  EXPECT_TRUE(api::Equal(fixture_.status().unresolved_run(), Record()));
-  EXPECT_FALSE(fixture_.status().has_plan());
-  EXPECT_EQ(fixture_.status().phase(), api::phase::kBlocked);
-  EXPECT_EQ(result.requeue_after_ms, 0);
-  EXPECT_EQ(fixture_.store.events(), (std::vector<std::string>{"UnresolvedRunRestored"}));
-}
-
-// hold-copy-and-record-together, unresolved-run-has-a-copy: the pass must not continue with a
-// record that has no copy.
-TEST_F(HoldCopyTest, ACopyThatCannotBeRewrittenEndsThePass) {
-  SetRecord(Record());
-  fixture_.store.refuse = [](const api::Request&) { return absl::UnavailableError("not now"); };
-  EXPECT_FALSE(fixture_.Pass().status.ok());
-  fixture_.store.refuse = nullptr;
-  fixture_.Pass();
-  EXPECT_EQ(CopyText(), WriteCopy(Record()));
 }
 
 // docs/lifecycle/objects.md#copy-of-an-unresolved-run, copied-record-is-exact: the plan reference

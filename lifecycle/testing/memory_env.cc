@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "base/status_macros.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/patch.h"
 
@@ -24,14 +23,6 @@ std::string WriteLabel(const api::Request& request) {
   const bool status = request.subresource == api::Subresource::kStatus;
   return absl::StrCat(api::VerbName(request.verb), " ", api::ShortName(request.key),
                       status ? " status" : "");
-}
-
-std::string ChangeLabel(const api::Request& request) {
-  const bool status = request.subresource == api::Subresource::kStatus;
-  std::string text = absl::StrCat(api::VerbName(request.verb), " ", status ? "status " : "",
-                                  api::ShortName(request.key));
-  for (const api::FieldPath& path : request.changed) absl::StrAppend(&text, " ", path.ToString());
-  return text;
 }
 
 std::shared_ptr<Message> Copy(const Message& message) {
@@ -123,7 +114,6 @@ api::Response MemoryEnv::Write(const api::Request& request) {
   if (response.status.ok()) response.status = Apply(request);
   if (!response.status.ok()) return response;
   writes_.push_back(WriteLabel(request));
-  changes_.push_back(ChangeLabel(request));
   if (request.verb != api::Verb::kDelete) response.stored = objects_.at(request.key);
   if (const auto hook = after_write) hook(request);
   return response;
@@ -139,7 +129,6 @@ absl::Status MemoryEnv::Apply(const api::Request& request) {
     api::ObjectMeta* meta = api::MutableMetaOf(created.get());
     if (meta->uid().empty()) meta->set_uid(absl::StrCat("uid-", ++last_uid_));
     meta->set_creation_timestamp_ms(wall_ms);
-    RETURN_IF_ERROR(Admit(request, created));
     Store(std::move(created));
     return absl::OkStatus();
   }
@@ -158,25 +147,7 @@ absl::Status MemoryEnv::Apply(const api::Request& request) {
     next = Copy(*found->second.object);
     api::ApplyPatch(request.changed, *request.body, next.get());
   }
-  RETURN_IF_ERROR(Admit(request, next));
   Store(std::move(next));
-  return absl::OkStatus();
-}
-
-absl::Status MemoryEnv::Admit(const api::Request& request, std::shared_ptr<Message>& next) {
-  if (admission == nullptr) return absl::OkStatus();
-  const api::AdmissionResponse response = admission->Review({.verb = request.verb,
-                                                             .key = request.key,
-                                                             .subresource = request.subresource,
-                                                             .before = Read(request.key).object,
-                                                             .after = next,
-                                                             .sender = request.sender,
-                                                             .request = "request-1"},
-                                                            *this);
-  if (!response.status.ok()) {
-    return api::ToStatus({403, api::kForbidden, std::string(response.status.message())});
-  }
-  if (response.mutated) next = Copy(*response.mutated);
   return absl::OkStatus();
 }
 

@@ -1,8 +1,8 @@
-// MemoryEnv is a fake API server for controller unit tests.
+// MemoryEnv is a fake API server for the unit tests of components.
 //
-// It stores objects in a map, assigns versions and UIDs, calls an optional webhook and records
-// writes. It has no watches or built-in controllers; tests edit objects directly. The full
-// simulator in sim/ is independent of it.
+// It stores objects in a map, assigns versions and UIDs, and records writes. It has no webhook,
+// watches or built-in controllers; tests edit objects directly. The full simulator in sim/ is
+// independent of it.
 
 #ifndef LIFECYCLE_TESTING_MEMORY_ENV_H_
 #define LIFECYCLE_TESTING_MEMORY_ENV_H_
@@ -33,8 +33,7 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   std::vector<api::AnyStored> List(api::Kind kind, const std::string& namespace_) const override;
   int64_t WallMs() const override { return wall_ms; }
 
-  // Stores `object` directly, bypassing the webhook and the write log. Assigns a UID if it has
-  // none.
+  // Stores `object` directly, bypassing the write log. Assigns a UID if it has none.
   template <class T>
   void Put(T object) {
     Store(std::make_shared<T>(std::move(object)));
@@ -47,14 +46,9 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
     return static_cast<const T&>(Find(api::Key{api::KindOf<T>(), namespace_, name}));
   }
   template <class T>
-  bool Has(const std::string& namespace_, const std::string& name) const {
-    return objects_.count(api::Key{api::KindOf<T>(), namespace_, name}) > 0;
-  }
-  template <class T>
   void Erase(const std::string& namespace_, const std::string& name) {
     objects_.erase(api::Key{api::KindOf<T>(), namespace_, name});
   }
-  bool Has(const api::Key& key) const { return objects_.count(key) > 0; }
   void Remove(const api::Key& key) { objects_.erase(key); }
   // Applies `edit` to a copy of a stored object and stores it with Put. Aborts if it is missing.
   template <class T>
@@ -67,12 +61,7 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
 
   // The writes that were stored, in order, such as "patch schema/a status".
   const std::vector<std::string>& writes() const { return writes_; }
-  // The same writes with the fields each changed, such as "patch status schema/a status.phase".
-  const std::vector<std::string>& changes() const { return changes_; }
-  void ForgetWrites() {
-    writes_.clear();
-    changes_.clear();
-  }
+  void ForgetWrites() { writes_.clear(); }
   // The rules that were journaled, in order.
   const std::vector<std::string>& journal() const { return journal_; }
   // The reasons of the Events, in order.
@@ -88,8 +77,6 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   // Logs by Pod name. Reading any other Pod's log returns NotFound.
   std::map<std::string, std::string> logs;
   std::optional<absl::Status> log_error;  // If set, every log read fails with this error.
-  // If set, reviews creates, updates and patches. Not owned.
-  const api::Admission* admission = nullptr;
 
   // Fault injection hooks. A hook may reassign itself while it runs.
 
@@ -106,14 +93,12 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   api::Response HandleLog(const api::LogCall& call) const;
   api::Response Write(const api::Request& request);
   absl::Status Apply(const api::Request& request);
-  absl::Status Admit(const api::Request& request, std::shared_ptr<google::protobuf::Message>& next);
 
   std::map<api::Key, api::AnyStored> objects_;
   api::Version last_version_ = 0;
   int last_uid_ = 0;
   int last_random_ = 0;
   std::vector<std::string> writes_;
-  std::vector<std::string> changes_;
   std::vector<std::string> journal_;
   std::vector<std::string> events_;
 };

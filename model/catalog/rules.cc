@@ -274,7 +274,7 @@ constexpr Named kClaimsRules[] = {
                    "the plan and verify the artifact again.",
      .exempt =
          "notice-a-moved-policy and drop-an-outdated-plan run first, and scenarios cannot preempt "
-         "there; tested by SchemaApplyTest.APolicyThatMovesWithinThePassLetsNothingBeClaimed"},
+         "there; tested by its what-if script"},
     {.name = "hold-back-the-plan",
      .migration = false,
      .part_of = "decide-on-a-schema-plan",
@@ -485,8 +485,7 @@ constexpr Named kDispatchRules[] = {
     {.name = "dispatch-over-four-passes",
      .definition = "Without faults, dispatching an Apply takes four passes, including the one that "
                    "writes the claim.",
-     .exempt = "tested by SchemaApplyTest.ApplyWithoutFaultsIsDispatchedInFourPasses and "
-               "MigrationApplyTest.AnApprovedApplyMakesItsWritesInTheOrderOfThePage"},
+     .exempt = "tested by its what-if scripts"},
 };
 
 constexpr Named kOutcomesRules[] = {

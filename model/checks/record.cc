@@ -256,12 +256,12 @@ std::vector<PropertyInfo> RecordInvariants() {
        .kind = PropertyKind::kTest,
        .risk = Risk::kForgotten,
        .definition = "An unresolved run is restored from its copy exactly or not at all.",
-       .check = "Unit tests round-trip every kind of record, and show that an unparsable copy is "
+       .check = "Unit tests round-trip every kind of record, and reject malformed copies. The "
+                "what-if scripts of hold-copy-and-record-together show that an unparsable copy is "
                 "preserved and blocks the migration.",
        .test = "lifecycle/migration/unresolved_copy_test.cc "
                "UnresolvedCopyTest.EveryRecordSurvivesTheAnnotation "
-               "UnresolvedCopyTest.ReadingIsStrict "
-               "HoldCopyTest.AnUnreadableCopyBlocksAndIsLeftAlone"},
+               "UnresolvedCopyTest.ReadingIsStrict"},
       {.name = "acknowledgment-names-its-run",
        .level = Level::kInvariant,
        .risk = Risk::kUnauthorized,

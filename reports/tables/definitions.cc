@@ -73,8 +73,8 @@ constexpr ReferencePage kSafetyStatePage = {
 constexpr ReferencePage kPromisesPage = {
     "gate/promises.md", "Promises", "`reports/tables/promises.cc`",
     "These are the promises of Ptah's page \"Execution guarantees\". A full gate fails unless each "
-    "property of a row is exercised in that family and holds, and each test exists. "
-    "`./tools/test --full` runs the tests."};
+    "property of a row is exercised in that family and holds, and each test and script exists. "
+    "`./tools/test` runs those."};
 
 constexpr ReferencePage kCataloguePages[] = {kPropertiesPage, kExemptionsPage, kRulesPage,
                                              kWritesReferencePage};

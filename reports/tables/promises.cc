@@ -19,10 +19,6 @@ constexpr char kGrant[] =
     "A resource can claim a realm only with a grant; without one it blocks no other claimant.";
 constexpr char kVersion[] = "An older manager never interprets state stored by a newer one.";
 
-constexpr char kSchemaApply[] = "lifecycle/schema/schema_apply_test.cc";
-constexpr char kSchemaGates[] = "lifecycle/schema/gates_test.cc";
-constexpr char kMigrationApply[] = "lifecycle/migration/migration_apply_test.cc";
-constexpr char kMigrationGates[] = "lifecycle/migration/gates_test.cc";
 constexpr char kCensus[] = "lifecycle/dispatch/census_test.cc";
 constexpr char kFence[] = "lifecycle/dispatch/fence_test.cc";
 
@@ -43,9 +39,9 @@ std::vector<Promise> MakePromises() {
                  "the approval recorded in status.plan, by name and UID; Consumed on the approval",
                  "the approval goes stale with its plan, and a new plan waits for a new decision",
                  {"one-decision-one-dispatch", "only-the-authorized-plan", "spent-before-marked"},
-                 {{"TestRecordedApprovalStaleIgnoresSameNameReplacementUID", "SchemaApplyTest",
-                   "AnApprovalRemadeUnderItsNameIsNotMarkedForTheRecordedOne", kSchemaApply},
-                  {"", "SchemaApplyTest", "ARepublishedPlanIsAnotherPlan", kSchemaApply}}});
+                 {{"TestRecordedApprovalStaleIgnoresSameNameReplacementUID", "discard-the-plan",
+                   "scenarios/what_if/schema/approvals.scripts"},
+                  {"", "authorize-the-claim", "scenarios/what_if/schema/dispatch.scripts"}}});
   all.push_back({1,
                  kDecision,
                  "migration",
@@ -53,8 +49,8 @@ std::vector<Promise> MakePromises() {
                  "approvalRef and planRef in the claim, by name and UID; Consumed on the approval",
                  "the same; a plan also names the history it was selected against",
                  {"one-decision-one-dispatch", "only-the-authorized-plan", "spent-before-marked"},
-                 {{"TestMigrationApplyClaimsTheApprovedPlan", "MigrationApplyTest",
-                   "TheClaimNamesTheApprovedPlanAndItsApproval", kMigrationApply}}});
+                 {{"TestMigrationApplyClaimsTheApprovedPlan", "dispatch-over-four-passes",
+                   "scenarios/what_if/migration/plans_and_approvals.scripts"}}});
   all.push_back(
       {2,
        kInputs,
@@ -65,10 +61,9 @@ std::vector<Promise> MakePromises() {
        "outcome "
        "is unknown",
        {"only-the-authorized-plan", "changed-inputs-void-the-result"},
-       {{"TestStalePlanEvidenceForcesFreshObservation", "SchemaApplyTest",
-         "APlanTheEvidenceNoLongerSupportsIsDroppedAndTheDatabaseReadAgain", kSchemaApply},
-        {"", "SchemaApplyTest", "ARunningJobWhoseInputsMovedIsUnknownWithoutBeingRead",
-         kSchemaApply}}});
+       {{"TestStalePlanEvidenceForcesFreshObservation", "discard-the-plan",
+         "scenarios/what_if/schema/approvals.scripts"},
+        {"", "leave-an-edited-run-unread", "scenarios/what_if/schema/executor.scripts"}}});
   all.push_back(
       {2,
        kInputs,
@@ -79,10 +74,9 @@ std::vector<Promise> MakePromises() {
        "undispatched: the claim is dropped, as is an outdated plan; dispatched: the outcome is "
        "unknown",
        {"only-the-authorized-plan", "changed-inputs-void-the-result"},
-       {{"TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports", "MigrationApplyTest",
-         "APlanTheHistoryNoLongerSupportsIsDropped", kMigrationApply},
-        {"", "MigrationApplyTest", "ASpecEditUnderARunLeavesItUnreadAndUnknown",
-         kMigrationApply}}});
+       {{"TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports", "drop-the-migration-plan",
+         "scenarios/what_if/migration/plans_and_approvals.scripts"},
+        {"", "release-after-the-run", "scenarios/what_if/migration/end_of_a_run.scripts"}}});
   all.push_back(
       {3,
        kOneJob,
@@ -91,8 +85,8 @@ std::vector<Promise> MakePromises() {
        "dispatchStarted in the claim, then status.pendingObservation",
        "a reading of the database determines the Apply's effect before anything is planned",
        {"one-job-per-claim", "never-dispatched-twice"},
-       {{"TestMissingDispatchedApplyJobForcesObservationWithoutRecreation", "SchemaApplyTest",
-         "AMarkedClaimWithoutAJobIsProvenAfterTheHorizonAndNeverDispatchedAgain", kSchemaApply}}});
+       {{"TestMissingDispatchedApplyJobForcesObservationWithoutRecreation", "give-the-create-time",
+         "scenarios/what_if/schema/executor.scripts"}}});
   all.push_back(
       {3,
        kOneJob,
@@ -101,8 +95,8 @@ std::vector<Promise> MakePromises() {
        "dispatchStarted in the claim, then status.unresolvedRun and its copy",
        "Blocked until a reading finds nothing left to run, or a user acknowledges the run",
        {"one-job-per-claim", "never-dispatched-twice", "unresolved-run-blocks"},
-       {{"TestMigrationApplyIsNeverRecreatedOnceDispatched", "MigrationApplyTest",
-         "AMarkedClaimWithoutAJobIsNeverDispatchedAgain", kMigrationApply}}});
+       {{"TestMigrationApplyIsNeverRecreatedOnceDispatched", "create-the-job",
+         "scenarios/what_if/migration/plans_and_approvals.scripts"}}});
   all.push_back(
       {4,
        kRealm,
@@ -113,8 +107,8 @@ std::vector<Promise> MakePromises() {
        "next pass",
        {"one-executor-per-realm", "release-only-when-owed", "no-owed-release-forgotten",
         "realm-held-through-the-proof"},
-       {{"TestPersistedTargetLockReleaseRecoversAfterManagerCrash", "SchemaApplyTest",
-         "AReleaseThatIsOwedIsMadeByTheNextPassBeforeAnythingElse", kSchemaApply}}});
+       {{"TestPersistedTargetLockReleaseRecoversAfterManagerCrash", "release-the-realm",
+         "scenarios/what_if/schema/leases.scripts"}}});
   all.push_back(
       {4,
        kRealm,
@@ -126,8 +120,8 @@ std::vector<Promise> MakePromises() {
        "otherwise the Lease expires after the executor's deadline",
        {"one-executor-per-realm", "release-only-when-owed", "no-owed-release-forgotten",
         "lease-outlives-the-executor"},
-       {{"TestUncertainMigrationApplyKeepsTheDatabaseWhileItsPodMayRun", "MigrationApplyTest",
-         "AnUncertainRunKeepsTheRealmWhileItsPodMayRun", kMigrationApply}}});
+       {{"TestUncertainMigrationApplyKeepsTheDatabaseWhileItsPodMayRun", "release-after-the-run",
+         "scenarios/what_if/migration/end_of_a_run.scripts"}}});
   all.push_back({5,
                  kSharing,
                  "schema",
@@ -135,18 +129,17 @@ std::vector<Promise> MakePromises() {
                  "each claimant's spec and the PtahRealm",
                  "Blocked, RealmConflict, rechecked within a minute",
                  {"contested-realm-starts-nothing"},
-                 {{"TestSchemaBlocksOnAContestedRealmWithoutDispatchingAJob", "GatesTest",
-                   "AContestedRealmIsBlockedUntilTheRefusalIsLookedAtAgain", kSchemaGates}}});
-  all.push_back(
-      {5,
-       kSharing,
-       "migration",
-       kCensusPlace,
-       "each claimant's spec and the PtahRealm",
-       "Blocked, RealmConflict, rechecked within a minute",
-       {"contested-realm-starts-nothing"},
-       {{"TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob", "MigrationGatesTest",
-         "ASecondClaimantOfTheRealmBlocksAndIsWrittenOnce", kMigrationGates}}});
+                 {{"TestSchemaBlocksOnAContestedRealmWithoutDispatchingAJob",
+                   "refuse-a-contested-realm", "scenarios/what_if/schema/realms.scripts"}}});
+  all.push_back({5,
+                 kSharing,
+                 "migration",
+                 kCensusPlace,
+                 "each claimant's spec and the PtahRealm",
+                 "Blocked, RealmConflict, rechecked within a minute",
+                 {"contested-realm-starts-nothing"},
+                 {{"TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob",
+                   "refuse-a-contested-realm", "scenarios/what_if/migration/realms.scripts"}}});
   all.push_back(
       {6,
        kGrant,
@@ -155,13 +148,12 @@ std::vector<Promise> MakePromises() {
        "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
        "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
        {"no-grant-no-job", "unadmitted-causes-no-conflict"},
-       {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "GatesTest",
-         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
-        {kUnlistedNamespaceTest, "GatesTest",
-         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
-        {kUnlistedNamespaceTest, "CensusTest", "ARealmCountsOnlyTheNamespacesItLists", kCensus},
-        {"TestAGrantLiftsARefusalAtItsDeadline", "GatesTest",
-         "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kSchemaGates}}});
+       {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "follow-a-grant",
+         "scenarios/what_if/schema/realms.scripts"},
+        {kUnlistedNamespaceTest, "follow-a-grant", "scenarios/what_if/schema/realms.scripts"},
+        {kUnlistedNamespaceTest, "CensusTest.ARealmCountsOnlyTheNamespacesItLists", kCensus},
+        {"TestAGrantLiftsARefusalAtItsDeadline", "follow-a-grant",
+         "scenarios/what_if/schema/realms.scripts"}}});
   all.push_back(
       {6,
        kGrant,
@@ -170,15 +162,14 @@ std::vector<Promise> MakePromises() {
        "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
        "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
        {"no-grant-no-job", "unadmitted-causes-no-conflict"},
-       {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "MigrationGatesTest",
-         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
-        {kUnlistedNamespaceTest, "MigrationGatesTest",
-         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
-        {kUnlistedNamespaceTest, "CensusTest", "ARealmCountsOnlyTheNamespacesItLists", kCensus},
-        {"TestAKeyWrittenInAnotherNamespaceContestsNothing", "CensusTest",
-         "SameKeyInAnotherNamespaceDoesNotConflict", kCensus},
-        {"TestAGrantLiftsARefusalAtItsDeadline", "MigrationGatesTest",
-         "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kMigrationGates}}});
+       {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "follow-a-grant",
+         "scenarios/what_if/migration/realms.scripts"},
+        {kUnlistedNamespaceTest, "follow-a-grant", "scenarios/what_if/migration/realms.scripts"},
+        {kUnlistedNamespaceTest, "CensusTest.ARealmCountsOnlyTheNamespacesItLists", kCensus},
+        {"TestAKeyWrittenInAnotherNamespaceContestsNothing",
+         "CensusTest.SameKeyInAnotherNamespaceDoesNotConflict", kCensus},
+        {"TestAGrantLiftsARefusalAtItsDeadline", "follow-a-grant",
+         "scenarios/what_if/migration/realms.scripts"}}});
   all.push_back({7,
                  kVersion,
                  "schema",
@@ -187,9 +178,9 @@ std::vector<Promise> MakePromises() {
                  "plan, and the plan object",
                  "the pass or the upgrade is refused, and the current release keeps running",
                  {"newer-state-is-untouched"},
-                 {{"TestRuntimeVerifierRejectsStoredFutureControllerState", "FenceTest",
-                   "OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},
-                  {"", "GatesTest", "StateOfANewerManagerIsNotTouchedAtAll", kSchemaGates}}});
+                 {{"TestRuntimeVerifierRejectsStoredFutureControllerState",
+                   "FenceTest.OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},
+                  {"", "refuse-newer-state", "scenarios/what_if/schema/version_fence.scripts"}}});
   all.push_back(
       {7,
        kVersion,
@@ -198,9 +189,9 @@ std::vector<Promise> MakePromises() {
        "controllerStateVersion in the binding and the plan object",
        "the pass or the upgrade is refused, and the current release keeps running",
        {"newer-state-is-untouched"},
-       {{"TestRuntimeVerifierRejectsStoredFutureControllerState", "FenceTest",
-         "OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},
-        {"", "MigrationGatesTest", "StateOfANewerManagerIsNotTouched", kMigrationGates}}});
+       {{"TestRuntimeVerifierRejectsStoredFutureControllerState",
+         "FenceTest.OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},
+        {"", "refuse-newer-state", "scenarios/what_if/migration/version_fence.scripts"}}});
   return all;
 }
 

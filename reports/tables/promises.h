@@ -1,8 +1,8 @@
 // Builds the promises table: for each promise the operator makes, the code that enforces it, the
 // durable state it relies on, the behavior on failure, and the supporting evidence.
 //
-// Evidence is a property whose premise was reached without a violation in the gate run, or a unit
-// test. Tests are only checked to exist; they are not run here.
+// Evidence is a property whose premise was reached without a violation in the gate run, a unit
+// test, or the what-if scripts of a rule. Tests and scripts are only checked to exist here.
 //
 // See: docs/gate/promises.md.
 
@@ -17,12 +17,11 @@
 
 namespace reports {
 
-// A unit test in this repository and its counterpart in the upstream operator.
+// A unit test or a rule's what-if scripts, and the counterpart in the upstream operator.
 struct NamedTest {
   const char* upstream;  // "TestMigrationApplyClaimsTheApprovedPlan", or empty if none.
-  const char* suite;     // "MigrationApplyTest"
-  const char* name;
-  const char* file;  // Relative to the repository root.
+  const char* name;      // "Suite.Name", or the rule if `file` is named *.scripts.
+  const char* file;      // Relative to the repository root.
 };
 
 // One table row: a promise and its implementation in one family.

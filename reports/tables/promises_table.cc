@@ -1,5 +1,9 @@
+#include <utility>
+
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "reports/tables/promises.h"
 
@@ -45,8 +49,16 @@ std::string WhyNoEvidence(const char* property, const char* family, const GateRe
   return results.held_in.empty() ? "never had anything to check" : "";
 }
 
+bool IsScripts(const NamedTest& test) { return absl::EndsWith(test.file, ".scripts"); }
+
 std::string TestText(const NamedTest& test) {
-  return absl::StrCat(test.suite, ".", test.name, " in ", test.file);
+  return absl::StrCat(IsScripts(test) ? "scripts of " : "", test.name, " in ", test.file);
+}
+
+bool IsDefined(const NamedTest& test, const std::string& source) {
+  if (IsScripts(test)) return absl::StrContains(source, absl::StrCat("rule: \"", test.name, "\""));
+  const std::pair<std::string, std::string> names = absl::StrSplit(test.name, '.');
+  return HoldsTest(source, names.first, names.second);
 }
 
 }  // namespace
@@ -76,8 +88,8 @@ std::vector<std::string> UnprovedPromises(const GateReport& report, const ReadSo
       if (!why.empty()) problems.push_back(absl::StrCat(NameOf(promise), ": ", property, " ", why));
     }
     for (const NamedTest& test : promise.tests) {
-      if (!HoldsTest(read(test.file), test.suite, test.name))
-        problems.push_back(absl::StrCat(NameOf(promise), ": there is no test ", TestText(test)));
+      if (!IsDefined(test, read(test.file)))
+        problems.push_back(absl::StrCat(NameOf(promise), ": cannot find ", TestText(test)));
     }
   }
   return problems;

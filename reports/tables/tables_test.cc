@@ -12,6 +12,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "model/catalog/rules.h"
 #include "reports/gate/summarize.h"
 #include "reports/tables/coverage.h"
@@ -287,7 +289,8 @@ std::string EveryTest(const std::string&) {
   std::string source;
   for (const Promise& promise : Promises()) {
     for (const NamedTest& test : promise.tests) {
-      absl::StrAppend(&source, "TEST(", test.suite, ", ", test.name, ") {}\n");
+      absl::StrAppend(&source, "TEST(", absl::StrReplaceAll(test.name, {{".", ", "}}), ") {}\n",
+                      "rule: \"", test.name, "\"\n");
     }
   }
   return source;
@@ -333,8 +336,9 @@ TEST(PromisesTest, EveryProofThatThePageNamesHasItsCounterpart) {
 
 TEST(PromisesTest, TheLastColumnNamesPropertiesAndTests) {
   const std::string table = PromisesTable();
-  for (const char* evidence : {"unresolved-run-blocks",
-                               "MigrationApplyTest.AMarkedClaimWithoutAJobIsNeverDispatchedAgain"})
+  for (const char* evidence :
+       {"unresolved-run-blocks", "scripts of create-the-job in scenarios/what_if/migration/",
+        "FenceTest."})
     EXPECT_TRUE(absl::StrContains(table, evidence)) << "want " << evidence << " in " << table;
 }
 
@@ -366,7 +370,8 @@ TEST(PromisesTest, ATestThatIsNotThereIsAProblem) {
   const auto nothing = [](const std::string&) { return std::string(); };
   const std::vector<std::string> problems = UnprovedPromises(EveryPropertyHeld(), nothing);
   ASSERT_FALSE(problems.empty());
-  EXPECT_TRUE(absl::StrContains(problems[0], "there is no test SchemaApplyTest."));
+  EXPECT_TRUE(absl::StrContains(problems.front(), "cannot find scripts of discard-the-plan in "));
+  EXPECT_TRUE(absl::StrContains(absl::StrJoin(problems, "\n"), "cannot find FenceTest."));
 }
 
 TEST(PropertiesTest, ListsKindAndPremiseCount) {
@@ -391,8 +396,7 @@ TEST(PropertiesTest, MissingUnitTestIsAProblem) {
       "RC_GTEST_PROP(JobNameTest, IsNotAmbiguousWhenTextMovesFromOnePartToTheNext, ()) {\n"
       "TEST(OperationIdTest, ChangesWithTheFingerprintAndTheNonce) {\n"
       "RC_GTEST_PROP(UnresolvedCopyTest, EveryRecordSurvivesTheAnnotation,\n"
-      "              (bool partial)) {\n"
-      "TEST_F(HoldCopyTest, AnUnreadableCopyBlocksAndIsLeftAlone) {\n";
+      "              (bool partial)) {\n";
   const auto read = [](const std::string& text) {
     return [text](const std::string&) { return text; };
   };
