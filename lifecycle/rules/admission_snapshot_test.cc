@@ -5,6 +5,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/runner_contract.h"
 #include "lifecycle/api/time_fields.h"
 #include "lifecycle/rules/variations.h"
 #include "lifecycle/testing/job_fixture.h"
