@@ -436,7 +436,7 @@ TEST(WitnessTest, ACrashIsAGoal) {
     goals.insert(goals.end(), {"--faults-max=1", "--schedule-dir", Temporary("crashed")});
     return Printed([&] { EXPECT_EQ(Witness(goals), code); });
   };
-  EXPECT_THAT(shown(base::kExitOk, {"job-created", "crash", "job-recorded"}),
+  EXPECT_THAT(shown(base::kExitOk, {"job-created", "crash", "conclusion adopt"}),
               testing::HasSubstr("crashes right after it creates"));
   EXPECT_THAT(shown(base::kExitOk, {"job-created", "job-recorded"}),
               testing::Not(testing::HasSubstr("crashes")));

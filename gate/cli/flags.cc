@@ -109,7 +109,7 @@ void AddWitness(const Parser& parser, Invocation& parsed) {
       {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
        "field, such as \"conclusion adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
        "\"outcome Partial\". With --design, \"window NAME\" is an admitted window or a hole.",
-       "The goal crash is a crash of the manager, as in `job-created crash job-recorded`. The "
+       "The goal crash is a crash of the manager, as in `job-created crash job-adopted`. The "
        "special goal unknown-outcome shows two runs that look identical to the controller "
        "although the Job ended differently.",
        "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});

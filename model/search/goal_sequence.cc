@@ -108,6 +108,8 @@ class GoalProduct {
   const State& furthest() const { return furthest_; }
 
  private:
+  bool IsCrash(size_t goal) const { return goal < goals_.size() && goals_[goal] == crash_goal_; }
+
   bool IsAtNextGoal(const State& state) {
     engine::FindingList found;
     engine::Visit visit(found, /*node=*/0, state.faults);
@@ -134,7 +136,13 @@ class GoalProduct {
     };
     TransitionRun whole(system_, state.world, transition, left);
     const size_t reached = ReachedAfter(state, whole.found);
-    if (whole.end) add(*std::move(whole.end), reached, whole.run.faults(), transition);
+    // A crash must follow a goal of a pass at once, so that goal is undone if the pass goes on.
+    const auto unless_a_crash_is_due = [&](size_t goals) {
+      return transition.step.pass && goals > state.reached && IsCrash(goals) ? goals - 1 : goals;
+    };
+    if (whole.end)
+      add(*std::move(whole.end), unless_a_crash_is_due(reached), whole.run.faults(), transition);
+    bool has_crashed_in_time = false;
     for (TransitionRun::Crash& crash : whole.crashes) {
       Transition cut = transition;
       cut.crash_point = crash.ordinal;
@@ -143,8 +151,10 @@ class GoalProduct {
           reached == state.reached
               ? reached
               : ReachedAfter(state, TransitionRun(system_, state.world, cut, left).found);
-      const bool is_goal = before < goals_.size() && goals_[before] == crash_goal_;
-      add(std::move(crash.world), before + (is_goal ? 1 : 0), crash.faults, cut);
+      const bool is_goal =
+          IsCrash(before) && (before == state.reached || !std::exchange(has_crashed_in_time, true));
+      add(std::move(crash.world), is_goal ? before + 1 : unless_a_crash_is_due(before),
+          crash.faults, cut);
     }
     const auto& points = whole.run.points();
     const uint32_t first = transition.picks.empty() ? 0 : transition.picks.back().point + 1;

@@ -25,7 +25,8 @@ struct GoalSequence {
 };
 
 // Searches `system` within `bounds` for `goals`, which are numbered as in Goals. One step may reach
-// several of them. Any crash reaches `crash_goal`.
+// several of them. A crash reaches `crash_goal`; after a goal of a pass, only one that follows at
+// once.
 GoalSequence FindGoalSequence(OperatorSystem& system, const std::vector<uint32_t>& goals,
                               engine::ExploreOptions bounds, std::optional<uint32_t> crash_goal);
 

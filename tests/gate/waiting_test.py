@@ -57,7 +57,7 @@ def test_a_violation_is_printed_at_once_and_survives_an_interruption(gate, send)
 
 
 def test_a_failed_walk_survives_an_interruption(gate):
-    with start(gate, "gate --swarm 1000000 --exchange mark,create --parallel 1") as process:
+    with start(gate, ["gate", "--swarm=1000000", "--exchange=mark,create"]) as process:
         assert any(" violates " in line for line in process.stderr)
         process.send_signal(signal.SIGINT)
         printed, _ = process.communicate()
