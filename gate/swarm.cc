@@ -32,7 +32,7 @@ class Swarm {
   Swarm(const SwarmPart& part, const ExploreRequest& request)
       : part_(part), request_(request), options_(model::OptionsOfWalks(request.options)) {
     model::PrepareTypes();                  // Once, before forking.
-    options_.caches = model::MakeCaches();  // Each worker fills its copy.
+    options_.caches = model::MakeCaches();  // A worker that shrinks a walk fills its copy.
     totals_.set_seed(part.seed);
     totals_.set_planned(EndOfShard(part.shard) - EndOfShard(part.shard - 1));
     totals_.mutable_premises()->Resize(static_cast<int>(model::Properties().size()), 0);
@@ -73,8 +73,11 @@ class Swarm {
   std::string WalkSome(uint64_t first, uint64_t end) const {
     reports::WalksReport report;
     model::WalkCounts counts;
+    // Only neighbouring walks share much, and freed memory is cheaper to use than new memory.
+    model::CheckOptions options = options_;
+    options.caches = model::MakeCaches();
     for (uint64_t at = first; at < end && absl::Now() < deadline_; ++at) {
-      const absl::StatusOr<model::Walked> walked = model::RunWalk(SeedAt(at), options_, counts);
+      const absl::StatusOr<model::Walked> walked = model::RunWalk(SeedAt(at), options, counts);
       if (!walked.ok()) {
         reports::WalksReport::Failure& unstarted = *report.add_unstarted();
         unstarted.set_seed(SeedAt(at));

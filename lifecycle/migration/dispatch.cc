@@ -69,8 +69,9 @@ StepResult MigrationDispatch::Authorize() {
   const bool applies = operation().mutating;
   if (applies && dispatch::IsTooLateToDispatch(pass_.policy(), claim(), pass_.NowMs())) {
     pass_.client().Journal("retire-a-late-apply");
-    dispatch::ReportLateApply(pass_.key(), pass_.client());
-    return DiscardAndWaitForDecision(/*refresh_ms=*/0, pass_);
+    const PassResult ended = DiscardAndWaitForDecision(/*refresh_ms=*/0, pass_);
+    if (ended.status.ok()) dispatch::ReportLateApply(pass_.key(), pass_.client());
+    return ended;
   }
   if (pass_.spec().suspend()) {
     pass_.client().Journal("suspend-a-migration");

@@ -149,7 +149,6 @@ PassResult DropInvalidApproval(Pass& pass) {
 
 PassResult DropLateApply(Pass& pass) {
   pass.client().Journal("retire-a-late-apply");
-  dispatch::ReportLateApply(pass.key(), pass.client());
   const bool approval = ApprovalIsRequired(pass);
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     next.set_phase(approval ? api::phase::kAwaitingApproval : api::phase::kReadyToApply);
@@ -157,6 +156,7 @@ PassResult DropLateApply(Pass& pass) {
     pass.SetCondition(api::condition::kApprovalRequired, approval,
                       api::event::kDispatchWindowPassed, "", next);
   });
+  if (written.ok()) dispatch::ReportLateApply(pass.key(), pass.client());
   return EndWith(pass, written, PassResult::Now());
 }
 

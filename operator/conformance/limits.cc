@@ -101,6 +101,7 @@ std::string LimitOf(const model::Scenario& scenario, const sim::World& initial) 
     return limit;
   if (!scenario.artifacts().empty()) return "only a migration file can have a defect";
   if (!scenario.lasting_failure().empty()) return "no operation can be made to fail for good";
+  if (scenario.upload_results()) return "the manager has no receiver for uploads";
   if (scenario.chunk_bytes() != 0) return "the manager has no flag for the chunk size";
   if (scenario.clock_ahead_seconds() != 0) return "all processes share one clock";
   if (scenario.foreign() != model::Scenario::NOTHING) return "no newer manager exists";
