@@ -469,7 +469,7 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
   if (!search.session.pool().known_commits().empty()) {
     result.add_notes(
         "SQL that repeats the reference run is not dumped after each commit, so a brief effect "
-        "of the server's clock may be missed; `whole-runs` dumps each");
+        "of the server's clock or of a sequence may be missed; `whole-runs` dumps each");
   } else if (const config::Campaign& settings = search.session.campaign();
              settings.has_postgres() && !config::HasWholeRuns(settings)) {
     result.add_notes(

@@ -11,9 +11,10 @@ import (
 	"stopgap.dev/sandbox/internal/node/postgres"
 )
 
-// A dump of PostgreSQL costs several times as much as the statement before it, and most runs begin with the same SQL.
-// While all traffic since the server's start equals that of the reference runs, the result of a commit is therefore
-// predicted. Only the server's clock and random numbers can make that wrong, so a real dump must confirm it.
+// A dump of PostgreSQL costs several times as much as the statement before it, and most runs repeat the same SQL.
+// The result of a commit is therefore predicted if the reference runs had the same state, and the same traffic since
+// the server last had no client. The server's clock, its random numbers and what a dump omits, such as a sequence, can
+// make that wrong, so a real dump must confirm it.
 //
 // See: docs/internals/try.md#external-state.
 
@@ -64,7 +65,7 @@ func (r *Run) Confirm() error {
 	return r.saveAfterPrediction()
 }
 
-// keyOf identifies all traffic so far, and the state that it has met.
+// keyOf identifies the traffic that may still have an effect, and the state that it has met.
 func (r *Run) keyOf() string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(append(r.stubs.dependency.traffic.History(), r.stubs.dump...)))
 }
@@ -97,8 +98,11 @@ func (r *Run) recordCommit(outcome postgres.Outcome) {
 		return
 	}
 	isOtherProtocol := outcome.Transaction == ""
-	r.hasDeparted = isOtherProtocol || r.config.Known.Results != nil && result != r.stubs.dump
+	earlier, isRepeated := r.observed.Results[key]
+	isAmbiguous := isRepeated && earlier != r.stubs.dump
+	r.hasDeparted = isOtherProtocol || isAmbiguous || r.config.Known.Results != nil && result != r.stubs.dump
 	if r.hasDeparted {
+		delete(r.observed.Results, key)
 		delete(r.observed.Requests, r.lastRequest) // a dump must precede it
 	} else {
 		r.observed.Results[key] = r.stubs.dump

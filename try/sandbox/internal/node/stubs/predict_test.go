@@ -17,6 +17,16 @@ func (f *fixture) commit(transaction, rows string) {
 	f.recordCommit(postgres.Outcome{Transaction: transaction})
 }
 
+// commitAlone is like commit, but closes its connection.
+func (f *fixture) commitAlone(transaction, rows string) {
+	connection := f.stubs.dependency.traffic.NewConnection()
+	defer connection.Close()
+	connection.Request([]byte(transaction))
+	f.beforeRequest()
+	f.writeRows(rows)
+	f.recordCommit(postgres.Outcome{Transaction: transaction})
+}
+
 // nextRun begins a run without rows, which knows the commits of the last one.
 func (f *fixture) nextRun(maySkipDumps bool) (failure *error) {
 	digest, err := f.SaveKnownCommits()
@@ -75,6 +85,40 @@ func TestNothingIsPredictedAfterOtherTraffic(t *testing.T) {
 	f.commit("select the tenant b", "")
 	f.commit("add a", "a of tenant b")
 	f.expectExternal("a of tenant b")
+}
+
+func TestPredictionResumesOnceAllConnectionsHaveEnded(t *testing.T) {
+	f := newLearningFixture(t)
+	failure := f.nextRun(true)
+	f.commitAlone("select the tenant b", "")
+	f.expectDumps(1)
+	f.commit("add a", "a")
+	f.commit("add b", "ab")
+	f.expectExternal("ab")
+	f.expectDumps(1)
+	fake.Check(t, *failure)
+}
+
+func TestNothingIsPredictedWhileAnUnknownConnectionIsOpen(t *testing.T) {
+	f := newLearningFixture(t)
+	f.nextRun(true)
+	f.commit("lock the table", "")
+	f.commitAlone("look", "")
+	f.commit("add a", "a after the lock")
+	f.expectExternal("a after the lock")
+}
+
+func TestACommitWithTwoResultsIsNotPredicted(t *testing.T) {
+	f := newFixture(t, `dependency_dump: "printf . >>dumps; cat rows"`)
+	for _, maySkipDumps := range []bool{false, true} {
+		failure := f.nextRun(maySkipDumps)
+		for _, number := range []string{"1", "2"} {
+			f.commitAlone("add the next number", number)
+			f.expectExternal(number)
+			f.commitAlone("clear", "")
+		}
+		fake.Check(t, *failure)
+	}
 }
 
 func TestTheKnownCommitsEndWhereTwoRunsDiffer(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 	defer server.Close()
 	connection := s.dependency.traffic.NewConnection()
+	defer connection.Close()
 	isClientOpen := true
 	hasRequest := func() bool { return isClientOpen && client.Readable() }
 	for s.world.Err() == nil && !client.IsReleased() {
