@@ -332,9 +332,25 @@ TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
 
 TEST_F(SearchResultTest, ACampaignThatEndsEarlyDoesNotClaimAllItsRuns) {
   options_.runs_max = 5;
-  options_.on.is_out_of_time = [] { return true; };
+  options_.on.is_out_of_time = [runs = 0]() mutable { return ++runs > 2; };
   Run("good");
-  EXPECT_THAT(result_.headline(), HasSubstr("; at most 5 of "));
+  EXPECT_THAT(result_.headline(), HasSubstr("; 2 of "));
+}
+
+TEST_F(SearchResultTest, AnInterruptedCampaignCountsTheRunsThatItHasMade) {
+  options_.runs_max = 5;
+  options_.on.is_out_of_time = [this, runs = 0]() mutable {
+    interrupted_ = ++runs > 2;
+    return false;
+  };
+  Run("good");
+  const uint64_t done = RunsIn(result_), planned = result_.campaign().planned_runs();
+  ASSERT_THAT(done, testing::AllOf(testing::Gt(0), testing::Lt(5)));
+  const std::string share = absl::StrCat("; ", done, " of ", planned, " runs");
+  EXPECT_THAT(result_.headline(), HasSubstr(share));
+  EXPECT_THAT(CombineWorkloads({result_}, {}).headline(), HasSubstr(share));
+  EXPECT_THAT(OmissionsText({result_}),
+              HasSubstr(absl::StrCat(", ", planned - done, " planned runs")));
 }
 
 TEST_F(SearchResultTest, ALimitedCampaignSaysWhatItCovered) {

@@ -91,6 +91,14 @@ std::string WorkloadSummary(const Result& workload, bool is_only) {
   return absl::StrJoin(parts, "; ");
 }
 
+size_t SkippedRunsIn(const Result& workload) {
+  const reports::CampaignReport& campaign = workload.campaign();
+  if (campaign.interrupted() && campaign.planned_runs() > 0)
+    return campaign.planned_runs() - PlannedRunsDoneIn(workload);
+  return campaign.planned_runs() - campaign.selected_runs() +
+         absl::c_count_if(workload.checks(), [](const auto& check) { return check.untested(); });
+}
+
 // Counts the kinds of fault that no workload has planned.
 size_t CountUnplannedKinds(const std::vector<Result>& workloads) {
   std::map<std::string, size_t> counts;
@@ -211,8 +219,7 @@ std::string OmissionsText(const std::vector<Result>& workloads) {
   std::set<std::string> masked, notes;
   for (const Result& workload : workloads) {
     const reports::CampaignReport& campaign = workload.campaign();
-    runs += campaign.planned_runs() - campaign.selected_runs();
-    runs += absl::c_count_if(workload.checks(), [](const auto& check) { return check.untested(); });
+    runs += SkippedRunsIn(workload);
     for (const reports::MaskedField& one : workload.masked_fields())
       masked.insert(one.object() + " " + one.field());
     for (const reports::Figure& rule : campaign.forgiven()) forgiven += rule.value();

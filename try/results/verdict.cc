@@ -102,9 +102,9 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
 
 std::string SelectionText(const Result& result) {
   const CampaignReport& campaign = result.campaign();
-  const bool has_ended_early = !result.incomplete().empty();
-  return absl::StrCat(has_ended_early ? "at most " : "the first ", campaign.selected_runs(), " of ",
-                      Plural(campaign.planned_runs(), "run"));
+  const std::string total = " of " + Plural(campaign.planned_runs(), "run");
+  if (!result.incomplete().empty()) return absl::StrCat(PlannedRunsDoneIn(result), total);
+  return absl::StrCat("the first ", campaign.selected_runs(), total);
 }
 
 void LinkChecks(Result& result) {
@@ -328,6 +328,12 @@ uint64_t RunsIn(const Result& result) {
   for (const reports::Figure& figure : result.figures()) {
     if (figure.name() == reports::kRunsFigure) runs += figure.value();
   }
+  return runs;
+}
+
+uint64_t PlannedRunsDoneIn(const Result& result) {
+  uint64_t runs = 0;
+  for (const reports::Figure& kind : result.campaign().fault_kinds()) runs += kind.value();
   return runs;
 }
 

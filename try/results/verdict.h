@@ -15,6 +15,9 @@ namespace try_ {
 // Returns the number of runs in which a fault has fired.
 uint64_t RunsIn(const reports::Result& result);
 
+// Counts only the runs of the plan, without the further faults that follow them.
+uint64_t PlannedRunsDoneIn(const reports::Result& result);
+
 // Fails the checks that show a bug, and sets the verdict and the headline. The headline includes
 // the verdict's limits, because many users read only that line. Call it once.
 void Conclude(reports::Result& result);
