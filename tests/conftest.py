@@ -36,9 +36,11 @@ def callers_environment():
     """Replaces the environment, so that it cannot change a result. Its value is the original."""
     original = dict(os.environ)
     conda = TREE / ".stopgap/conda/env/bin"
+    path = (f"{conda}:/usr/bin:/bin" if conda.exists()
+            else f"{TREE}/.stopgap/bin:/usr/bin:/bin:/usr/local/bin")
     with tempfile.TemporaryDirectory() as home:
         fixed = {
-            "PATH": f"{conda}:/usr/bin:/bin" if conda.exists() else "/usr/bin:/bin:/usr/local/bin",
+            "PATH": f"{TREE}/.stopgap/python/bin:{path}",
             "HOME": home,
             "TZ": "UTC",
             # tools/install, tools/setup/build_go and tools/go then report what is missing.

@@ -6,7 +6,7 @@
 # Set the project variables STOPGAP_REPOSITORY, a Git URL, and STOPGAP_COMMIT. The first job builds
 # Stopgap, and later jobs take it from the cache.
 crash-test:
-  image: golang:1.26-bookworm
+  image: golang:1.27-bookworm
   timeout: 3 hours
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"

@@ -221,7 +221,8 @@ class Replayer {
   absl::Status CompareDatabase(const sim::World& world) {
     const std::string simulated = DescribeState(DatabaseIn(world));
     ASSIGN_OR_RETURN(const std::string live, cluster_.RunSql(kDescribeStateSql));
-    return simulated == live ? absl::OkStatus() : Diverged({{"the database", simulated, live}});
+    if (simulated == live) return absl::OkStatus();
+    return Diverged({{"the database", simulated, live}});
   }
 
   const Trace& trace_;

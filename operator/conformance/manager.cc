@@ -54,7 +54,8 @@ absl::Status ComparePreconditions(const api::Request& sent, const HttpMessage& r
   };
   const std::string simulated = Preconditions(sent.version != 0, !sent.uid.empty());
   const std::string live = Preconditions(has("resourceVersion"), has("uid"));
-  return simulated == live ? absl::OkStatus() : Diverged({{"the preconditions", simulated, live}});
+  if (simulated == live) return absl::OkStatus();
+  return Diverged({{"the preconditions", simulated, live}});
 }
 
 // Adds a line above the differences of a divergence.

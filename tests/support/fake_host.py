@@ -50,10 +50,14 @@ PYTHON = f"""\
 case $* in
   -c*) ;;
   "-m pip "*) exec pip "$@" ;;
+  "-m venv "*) install -D "$0" "$4/bin/python3" ;;
   *conda_environment.py*)
     echo "$3" >>"$LOG/environment"
-    prefix=$(dirname "$1")/../../.stopgap/conda/env
+    prefix=$4/env
     mkdir -p "$prefix/bin" "$prefix/share/bazel/install/key"
+    cp "$0" "$prefix/bin/python3"
+    printf '#!/bin/bash\\necho "fetched: $*"\\n' >"$prefix/bin/x86_64-conda-linux-gnu-g++"
+    chmod +x "$prefix"/bin/*
     [[ ! -e $LOG/offline ]] && cp "$LOG/bin/debian-bazel" "$prefix/bin/bazel-real"
     ;;
   *) exec "{sys.executable}" "$@" ;;
@@ -93,11 +97,14 @@ class Host:
                      "tools/setup/component", "tools/setup/install_kubernetes.py",
                      "tools/setup/prefetch", "tools/setup/progress", "tools/testing/api_recording"):
             self.copy_from_tree(name)
+        self.copy_from_tree(".python-version")
+        shutil.copytree(TREE / "tools/setup/requirements", f"{self.clone}/tools/setup/requirements")
         for name in ("bin", "elsewhere"):
             os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("debian-bazel", BAZEL), ("bazel", "echo the wrong Bazel >&2; exit 1"),
                            ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
                            ("python", PYTHON), ("unshare", ""), ("getconf", "echo glibc 2.28\n"),
+                           ("python3.15", PYTHON), ("gcc", "echo 16\n"), ("g++", "echo 16\n"),
                            ("pip", PIP), ("id", "echo 0\n"), ("uname", "echo x86_64\n")):
             self.add_fake(name, text)
         self.write("missing", "")

@@ -19,8 +19,7 @@ pytestmark = pytest.mark.installs("rattler")
 INSTALL = """
 import pathlib, conda_environment as script
 script.CHANNEL = script.rattler.Channel("{channel}")
-script.STATE = pathlib.Path("{state}")
-script.LOCK = script.STATE / "lock"
+script.LOCK = pathlib.Path("{state}/lock")
 script.main()
 """
 BUILD, TEST = "linux-64/compiler-1-0.tar.bz2", "linux-64/linter-1-0.tar.bz2"
@@ -62,7 +61,8 @@ def server(directory):
 def install(server, directory, group, code, programs):
     channel = f"http://127.0.0.1:{server.server_port}/channel"
     run = subprocess.run(
-        [sys.executable, "-Bc", INSTALL.format(channel=channel, state=directory), "install", group],
+        [sys.executable, "-Bc", INSTALL.format(channel=channel, state=directory), "install", group,
+         directory],
         cwd=TREE / "tools/setup", env=dict(os.environ, PYTHONPATH=TREE / ".stopgap/rattler"),
         text=True, capture_output=True, check=False)
     assert run.returncode == code, run.stderr

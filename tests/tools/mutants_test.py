@@ -229,7 +229,7 @@ class TestBuilder:
         for name, text in self.SOURCES.items():
             (directory / "a" / name).write_text(text)
         (directory / "out/unit.cc").write_text('#include "a/inner.cc"\n#include "a/outer.cc"\n')
-        actions = [f"g++ -std=c++20 -O2 -iquote . -MD -MF {name}.d -c {name}.cc -o {name}.o".split()
+        actions = [f"g++ -std=c++23 -O2 -iquote . -MD -MF {name}.d -c {name}.cc -o {name}.o".split()
                    for name in ("out/unit", "a/main")]
         actions.append("g++ -o out/a/program a/main.o out/unit.o".split())
         for command in actions:

@@ -53,7 +53,7 @@ class TestSites:
         text = mutant_build.SWITCHES.read_text()
         text += mutation_sites.instrument(SOURCE, dict(enumerate(found, start=1)))
         with tempfile.TemporaryDirectory() as directory:
-            subprocess.run(["g++", "-std=c++20", "-xc++", "-", "-o", f"{directory}/a"],
+            subprocess.run(["g++", "-std=c++23", "-xc++", "-", "-o", f"{directory}/a"],
                            input=text + MAIN, text=True, check=True)
             original, *lines = subprocess.check_output([f"{directory}/a"], text=True).splitlines()
         assert original == "10 0 0 -1"

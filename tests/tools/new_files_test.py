@@ -29,7 +29,7 @@ def check(directory, capsys, monkeypatch):
             (directory / path).parent.mkdir(parents=True, exist_ok=True)
             (directory / path).write_text(text)
         built = [path for path in files if path.endswith(".cc") and "unbuilt" not in path]
-        unit = compile_commands.Unit("a_unit.cc", built, ["-std=c++20", "-iquote", "."])
+        unit = compile_commands.Unit("a_unit.cc", built, ["-std=c++23", "-iquote", "."])
         monkeypatch.setattr(compile_commands, "units", lambda: [unit])
         return new_files.check(directory, [directory / selected]), capsys.readouterr().out
 

@@ -4,7 +4,6 @@ import json
 import pathlib
 import re
 import shutil
-import sys
 
 import pytest
 
@@ -202,9 +201,10 @@ class TestSelection:
 
 
 class TestSetUp:
-    def test_by_default_only_apt_is_needed(self, host):
+    def test_by_default_only_apt_and_pytest_are_needed(self, host):
         run_tests(host)
-        for program in ("pip", "conda", "go", "build_go"):
+        assert [call.rpartition("/")[2] for call in host.calls("pip")] == ["python.txt"]
+        for program in ("conda", "go", "build_go"):
             assert host.calls(program) == [], program
 
     def test_try_has_its_own_suite_and_set_up(self, host):
@@ -249,6 +249,5 @@ class TestSetUp:
         host.write("clone/third_party/conda.lock", "")
         host.write("os-release", 'ID=ubuntu\nVERSION_ID="24.04"\n')
         host.run_script("tools/install", "test")
-        host.add_fake("../clone/.stopgap/conda/env/bin/python3", f'exec {sys.executable} "$@"')
         assert ending(run_tests(host, "//sim/...")) == (0, "1 passed, 0 failed")
         assert "/.stopgap/conda/" in host.calls("bazel")[-1]

@@ -26,7 +26,7 @@ def findings(directory, code):
     """Checks a unity unit whose only source has the given code."""
     (directory / "a.cc").write_text(PREAMBLE + code)
     (directory / "a_unit.cc").write_text('#include "a.cc"\n')
-    action = {"arguments": ["gcc", "-std=c++20", "-fno-canonical-system-headers",
+    action = {"arguments": ["gcc", "-std=c++23", "-fno-canonical-system-headers",
                             "-c", "bazel-out/a_unit.cc"]}
     unit, = compile_commands.units_of([action], str(directory))
     return tidy.findings_in(unit)

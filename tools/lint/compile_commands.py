@@ -8,6 +8,7 @@ STOPGAP_CONFIG selects the build, as for ./stopgap. Exit code 2 means that Bazel
 """
 
 import collections
+import functools
 import json
 import os
 import pathlib
@@ -32,9 +33,19 @@ def bazel(command, *arguments):
     return run.stdout
 
 
+@functools.cache
+def standard_library():
+    """Returns the option that gives Clang the headers of the GCC that tools/install chose."""
+    compiler = TREE / ".stopgap/bin/g++"
+    if not compiler.exists():
+        return ()
+    library = subprocess.check_output([compiler, "-print-libgcc-file-name"], text=True)
+    return (f"--gcc-install-dir={os.path.dirname(library)}",)
+
+
 def clang_options(arguments, outputs):
     """Returns those of GCC's `arguments` that affect parsing. `outputs` replaces bazel-out."""
-    options = []
+    options = list(standard_library())
     for argument, value in zip(arguments, [*arguments[1:], ""], strict=True):
         if argument in ("-iquote", "-isystem") and value.startswith("bazel-out/"):
             # Tools skip system headers, and generated code needs no review.

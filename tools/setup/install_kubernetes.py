@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
 """Downloads a conda-forge package and keeps some of its programs. Used by tools/install.
 
-    tools/setup/install_kubernetes.py PACKAGE SHA256 DIRECTORY [PROGRAM...]
+    tools/setup/install_kubernetes.py PACKAGE SHA256 DIRECTORY PROGRAM...
 
-PACKAGE is a path within the channel. DIRECTORY receives the programs and their licences, or
-the whole package if no program is named. Requires py-rattler on PYTHONPATH. Exit code 1: the
-download failed or has another checksum.
+PACKAGE is a path within the channel. DIRECTORY receives the programs and their licences.
+Requires py-rattler on PYTHONPATH. Exit code 1: the download failed or has another checksum.
 """
 
 import asyncio
 import pathlib
-import shutil
 import sys
 import tempfile
 
@@ -30,11 +28,6 @@ def main():
             sys.exit(f"{url}: {error}")
         if digest.hex() != checksum:
             sys.exit(f"{url}: expected SHA-256 {checksum}, got {digest.hex()}")
-        if not sys.argv[4:]:
-            shutil.rmtree(unpacked / "info")
-            unpacked.chmod(directory.stat().st_mode)  # copytree copies the mode.
-            shutil.copytree(unpacked, directory, symlinks=True, dirs_exist_ok=True)
-            return
         for program in sys.argv[4:]:
             (unpacked / "bin" / program).rename(directory / program)
         (unpacked / "info/licenses").rename(directory / "licenses")

@@ -81,9 +81,9 @@ def branches_of(export):
 
 def measure(program, profiles, directory):
     merged = directory / "merged.profdata"
-    run("llvm-profdata", "merge", "--output", merged, *profiles)
+    run("llvm-profdata-22", "merge", "--output", merged, *profiles)
     return branches_of(json.loads(
-        run("llvm-cov", "export", "--skip-expansions", "--skip-functions", "--instr-profile",
+        run("llvm-cov-22", "export", "--skip-expansions", "--skip-functions", "--instr-profile",
             merged, program)))
 
 
