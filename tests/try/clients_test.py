@@ -3,6 +3,7 @@
 With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
 bug, it gets KUBECONFIG, and must pass. The first campaign runs without root, so all users must be
 able to read the checkout. The builds take minutes, so only tools/nightly runs this.
+Node.js, Rust, Java and Maven come from the caller's PATH.
 
 The drivers of PostgreSQL have a test of their own, at the end.
 """
@@ -10,6 +11,7 @@ The drivers of PostgreSQL have a test of their own, at the end.
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -25,14 +27,35 @@ pytestmark = [
 
 EXAMPLES = TREE / "examples/controllers"
 STATE = TREE / ".stopgap"
-TOOLCHAINS = STATE / "toolchains/bin"
+VERSIONS_MIN = {"node": "26", "cargo": "1.100", "java": "25", "mvn": "3.10"}
 
 
-def build(client, *command):
+def require(name, path):
+    """Returns the program `name` in `path`. Fails the test if it is missing or too old."""
+    needed = f"this test needs {name} {VERSIONS_MIN[name]} or later on PATH"
+    program = shutil.which(name, path=path)
+    if not program:
+        pytest.fail(f"{needed}, but there is none", pytrace=False)
+    run = subprocess.run([program, "--version"], env=dict(os.environ, PATH=path), text=True,
+                         check=False, capture_output=True)
+    found = re.search(r"\d+(\.\d+)*", run.stdout)
+    if run.returncode != 0 or not found:
+        pytest.fail(f"{needed}, but {program} says: {run.stdout}{run.stderr}", pytrace=False)
+    if [*map(int, found[0].split("."))] < [*map(int, VERSIONS_MIN[name].split("."))]:
+        pytest.fail(f"{needed}, but {program} is {found[0]}", pytrace=False)
+    return program
+
+
+@pytest.fixture
+def path(callers_environment):
+    return callers_environment["PATH"]
+
+
+def build(client, *command, path=None):
     """Runs `command` in a copy of the client's sources, and returns the copy's directory."""
     directory = STATE / "clients" / client
     shutil.copytree(TREE / "tests/clients" / client, directory, dirs_exist_ok=True)
-    environment = dict(os.environ, PATH=f"{TOOLCHAINS}:{os.environ['PATH']}",
+    environment = dict(os.environ, PATH=path or os.environ["PATH"],
                        CARGO_HOME=str(STATE / "clients/cargo"))
     subprocess.run(command, cwd=directory, env=environment, check=True)
     return directory
@@ -101,26 +124,28 @@ def test_kopf(campaigns):
                     "Missing Service default/backup", "StatefulSet: object.spec.replicas == 1")
 
 
-def test_client_node(campaigns):
+def test_client_node(campaigns, path):
+    node = require("node", path)
     built = build("node", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund",
-                  f"--cache={STATE}/clients/npm")
-    campaigns.check([TOOLCHAINS / "node", built / "controller.js"],
+                  f"--cache={STATE}/clients/npm", path=path)
+    campaigns.check([node, built / "controller.js"],
                     "Missing ConfigMap default/backup",
                     'Task: object.status.phase == "Ready"')
 
 
-def test_java_operator_sdk(campaigns):
+def test_java_operator_sdk(campaigns, path):
+    java, maven = require("java", path), require("mvn", path)
     # Maven does not remove the libraries of an earlier build.
     shutil.rmtree(STATE / "clients/java", ignore_errors=True)
-    built = build("java", "mvn", "--batch-mode", "--quiet",
-                  f"-Dmaven.repo.local={STATE}/clients/maven") / "target"
-    campaigns.check(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp",
+    built = build("java", maven, "--batch-mode", "--quiet",
+                  f"-Dmaven.repo.local={STATE}/clients/maven", path=path) / "target"
+    campaigns.check([java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp",
                      f"{built}/classes:{built}/dependency/*", "dev.example.TaskReconciler"],
                     "Job default/backup-* was run more than once", "Task: has(object.status.job)")
 
 
-def test_kube_rs(campaigns):
-    built = build("rust", "cargo", "build", "--locked", "--quiet")
+def test_kube_rs(campaigns, path):
+    built = build("rust", require("cargo", path), "build", "--locked", "--quiet", path=path)
     campaigns.check([built / "target/debug/task-controller"], "Missing ConfigMap default/backup",
                     'Task: object.status.phase == "Published"')
 
