@@ -38,7 +38,7 @@ def require(name, path):
         pytest.fail(f"{needed}, but there is none", pytrace=False)
     run = subprocess.run([program, "--version"], env=dict(os.environ, PATH=path), text=True,
                          check=False, capture_output=True)
-    found = re.search(r"\d+(\.\d+)*", run.stdout)
+    found = re.search(r"(?<=[ v])\d+(\.\d+)*", run.stdout)
     if run.returncode != 0 or not found:
         pytest.fail(f"{needed}, but {program} says: {run.stdout}{run.stderr}", pytrace=False)
     if [*map(int, found[0].split("."))] < [*map(int, VERSIONS_MIN[name].split("."))]:
