@@ -64,10 +64,18 @@ func (s *Store) replace(contents Contents, revision int64) {
 			s.remove(old, clamp(entry.ModRevision-1))
 		}
 		first = clamp(entry.ModRevision) // internal entries come last
-		s.put(*entry, first)
+		s.put(withValue(entry, entry.Value), first)
 	}
 	for _, entry := range removed {
 		s.remove(entry, revision)
+	}
+}
+
+// withValue returns a shallow copy of entry that has the given value.
+func withValue(entry *mvccpb.KeyValue, value []byte) *mvccpb.KeyValue {
+	return &mvccpb.KeyValue{
+		Key: entry.Key, Value: value, Lease: entry.Lease,
+		CreateRevision: entry.CreateRevision, ModRevision: entry.ModRevision, Version: entry.Version,
 	}
 }
 

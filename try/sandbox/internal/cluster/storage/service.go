@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // maxRequestBytes is the default of etcd's --max-request-bytes.
@@ -25,6 +26,7 @@ var (
 
 type service struct {
 	pb.UnimplementedKVServer
+	pb.UnimplementedWatchServer
 	pb.UnimplementedLeaseServer
 	pb.UnimplementedMaintenanceServer
 	*Store
@@ -44,7 +46,7 @@ var connectionAge = 25 * time.Second
 func NewServer(s *Store, rewrite Rewrite) *grpc.Server {
 	// kube-apiserver opens a connection per resource, so buffers are small. Fixed windows turn off
 	// the pings that estimate bandwidth.
-	server := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.SharedWriteBuffer(true),
+	server := grpc.NewServer(grpc.ReadBufferSize(4<<10),
 		grpc.InitialWindowSize(4<<20), grpc.InitialConnWindowSize(4<<20),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: connectionAge}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
@@ -84,9 +86,7 @@ func (s *service) read(q *pb.RangeRequest) (*pb.RangeResponse, error) {
 	}
 	if q.KeysOnly {
 		for i, entry := range r.Kvs {
-			bare := *entry
-			bare.Value = nil
-			r.Kvs[i] = &bare
+			r.Kvs[i] = withValue(entry, nil)
 		}
 	}
 	return r, nil
@@ -101,7 +101,7 @@ func (s *service) Txn(_ context.Context, q *pb.TxnRequest) (*pb.TxnResponse, err
 	case len(q.Compare) != 1 || len(q.Success) > 1 || len(q.Failure) > 1,
 		q.Compare[0].Target != pb.Compare_MOD || q.Compare[0].Result != pb.Compare_EQUAL || len(q.Compare[0].RangeEnd) > 0:
 		return nil, errUnsupported
-	case q.Size() > maxRequestBytes:
+	case proto.Size(q) > maxRequestBytes:
 		return nil, rpctypes.ErrGRPCRequestTooLarge
 	case s.readOnly:
 		return nil, errReadOnly
@@ -142,14 +142,14 @@ func (s *service) perform(operation *pb.RequestOp) (*pb.ResponseOp, error) {
 		key, value := s.rewrite(q.Key, q.Value, previous, s.revision+1)
 		header := s.header()
 		if key != nil {
-			header.Revision = s.write(mvccpb.KeyValue{Key: key, Value: append([]byte{}, value...), Lease: q.Lease})
+			header.Revision = s.write(&mvccpb.KeyValue{Key: key, Value: append([]byte{}, value...), Lease: q.Lease})
 		}
 		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: &pb.PutResponse{Header: header}}}, nil
 	}
 	if q := operation.GetRequestDeleteRange(); q != nil && !q.PrevKv && len(q.RangeEnd) == 0 {
 		r := &pb.DeleteRangeResponse{}
 		if entry := s.contents[string(q.Key)]; entry != nil {
-			s.write(mvccpb.KeyValue{Key: q.Key})
+			s.write(&mvccpb.KeyValue{Key: q.Key})
 			r.Deleted = 1
 		}
 		r.Header = s.header()

@@ -97,11 +97,11 @@ func (s *Store) Get(key string) *mvccpb.KeyValue {
 func (s *Store) Write(key string, value []byte) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.write(mvccpb.KeyValue{Key: []byte(key), Value: value})
+	return s.write(&mvccpb.KeyValue{Key: []byte(key), Value: value})
 }
 
-func (s *Store) write(entry mvccpb.KeyValue) int64 {
-	subject := &entry
+func (s *Store) write(entry *mvccpb.KeyValue) int64 {
+	subject := entry
 	if entry.Value == nil {
 		subject = s.contents[string(entry.Key)]
 		if subject == nil {
@@ -173,17 +173,17 @@ func (s *Store) contentsAt(revision int64) Contents {
 	return contents
 }
 
-// put stores an entry. kube-apiserver takes an event for a creation if its two revisions are equal,
-// and otherwise requires the previous entry.
-func (s *Store) put(entry mvccpb.KeyValue, revision int64) {
+// put stores an entry, which it changes and keeps. kube-apiserver takes an event for a creation if its
+// two revisions are equal, and otherwise requires the previous entry.
+func (s *Store) put(entry *mvccpb.KeyValue, revision int64) {
 	previous := s.contents[string(entry.Key)]
 	entry.CreateRevision, entry.Version = entry.ModRevision, 1
 	if previous != nil {
 		entry.CreateRevision = min(previous.CreateRevision, entry.ModRevision-1)
 		entry.Version = previous.Version + 1
 	}
-	s.contents[string(entry.Key)] = &entry
-	s.publish(Change{revision, &mvccpb.Event{Type: mvccpb.PUT, Kv: &entry, PrevKv: previous}})
+	s.contents[string(entry.Key)] = entry
+	s.publish(Change{revision, &mvccpb.Event{Type: mvccpb.PUT, Kv: entry, PrevKv: previous}})
 }
 
 func (s *Store) remove(entry *mvccpb.KeyValue, revision int64) {

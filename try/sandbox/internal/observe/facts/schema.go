@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/managedfields"
 	"k8s.io/client-go/applyconfigurations"
 	"k8s.io/client-go/kubernetes/scheme"
-	merge "sigs.k8s.io/structured-merge-diff/v6/schema"
+	merge "sigs.k8s.io/structured-merge-diff/v7/schema"
 )
 
 // shape is the schema of a value, as far as server-side apply uses it.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"github.com/google/cel-go/cel"
+	"cel.dev/cel-go/cel"
 )
 
 // placeholder matches a whole JSON string of the form "${cel: EXPRESSION}", and the byte before it.
