@@ -67,6 +67,14 @@ def marks_file_early(app):
 
 
 @case()
+def hourly_file(app):
+    """Writes a file after an hour, which is beyond the default horizon."""
+    set_status(app, phase="Ready")
+    seconds = memory.setdefault("due", time.monotonic() + 3600) - time.monotonic()
+    return seconds if seconds > 0 else mark_done()
+
+
+@case()
 def trusts_empty_dir(app):
     """Keeps a random name in a file. Unless FIXED, a new Pod makes another object."""
     if not os.path.exists(MARKER):

@@ -442,6 +442,8 @@ CASES = (
          output=r"crash \(4\)", replays=True),
     *bug("marks-file-early", "Missing ConfigMap shop/settings", 'its emptyDir"$',
          IN_POD, only("crash"), replays=True),
+    Case("file-beyond-horizon", campaign("hourly-file", IN_POD, only("crash")),
+         output='"a change to its emptyDir" waits for a timer'),
     *bug("trusts-empty-dir", "Extra ConfigMap shop/backup-", "its Pod is replaced", IN_POD,
          only("crash"), replays=True),
     Case("fine-own-pod", campaign("fine-own-pod", IN_POD, only("restarts")),

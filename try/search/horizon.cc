@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {
@@ -40,10 +40,8 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
     // The Job of an hourly CronJob must not hide the write of the controller that follows it.
     if (has_converged && write.by() == WriteRecord::CLUSTER) continue;
     const int64_t delay_ms = write.ms() - std::exchange(changed_ms, write.ms());
-    if (has_converged && delay_ms > horizon_ms) {
-      return LateWrite{absl::StrCat(write.verb(), " ", TitleOf(snapshots.SubjectOf(write))),
-                       delay_ms};
-    }
+    if (has_converged && delay_ms > horizon_ms)
+      return LateWrite{LabelWithoutWriter(TargetOf(write, snapshots)), delay_ms};
   }
   return std::nullopt;
 }
