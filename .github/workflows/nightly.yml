@@ -35,6 +35,20 @@ jobs:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: matrix.stage == 'clients'
+        uses: actions/setup-node@v6
+        with: {node-version: 26}
+      - if: matrix.stage == 'clients'
+        uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - if: matrix.stage == 'clients'
+        uses: stCarolas/setup-maven@v5
+        with: {maven-version: 3.10.0}
+      - if: matrix.stage == 'clients'
+        run: apt-get install --yes curl
+      - if: matrix.stage == 'clients'
+        uses: dtolnay/rust-toolchain@master
+        with: {toolchain: "1.100"}
       - run: tools/nightly ${{ matrix.stage }}
       - uses: actions/upload-artifact@v7
         if: failure()
