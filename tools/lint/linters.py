@@ -141,7 +141,7 @@ def mypy(root: pathlib.Path, paths: Sequence[str], untyped: Sequence[str]) -> st
     by_directory: dict[str, list[str]] = collections.defaultdict(list)
     for path in paths:
         by_directory[os.path.dirname(path)].append(path)
-    command = [STATE / "python/bin/python3", "-m", "mypy", "--config-file=", "--strict",
+    command = [f"{STATE}/python/bin/python3", "-m", "mypy", "--config-file=", "--strict",
                "--scripts-are-modules", "--follow-imports=silent", "--no-error-summary",
                f"--cache-dir={root}/.stopgap/mypy-cache",
                *(f"--untyped-calls-exclude={pathlib.PurePath(path).stem}" for path in untyped)]
