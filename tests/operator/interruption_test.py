@@ -131,7 +131,7 @@ def test_an_apply_that_gets_the_lock_after_its_deadline_starts_nothing(runner):
                                "pg_backend_pid() AND query LIKE '%pg_try_advisory_lock%';") == "1")
         time.sleep(max(0, deadline + 1 - time.monotonic()))
     frame = runner.finish(process, "DispatchDeadlineExceeded")
-    assert "lock" in frame["error"]["message"]
+    assert "during the wait" in frame["error"]["message"]
     assert (frame["childExitCode"], "mutationStarted" in frame, tables()) == (-1, False, [])
 
 
