@@ -71,7 +71,10 @@ def hourly_file(app):
     """Writes a file after an hour, which is beyond the default horizon."""
     set_status(app, phase="Ready")
     seconds = memory.setdefault("due", time.monotonic() + 3600) - time.monotonic()
-    return seconds if seconds > 0 else mark_done()
+    if seconds > 0:
+        return seconds
+    mark_done()
+    ensure("ConfigMap", "settings", owned_by(app))
 
 
 @case()

@@ -7,6 +7,7 @@ package chart
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -73,7 +74,8 @@ func Render(o Options) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := engine.Engine{CustomTemplateFuncs: repeatableFunctions(o)}.Render(chart, top)
+	renderer := engine.Engine{CustomTemplateFuncs: repeatableFunctions(o)}
+	files, err := renderer.RenderWithContext(context.Background(), chart, top)
 	if err != nil {
 		return nil, err
 	}
