@@ -110,6 +110,8 @@ absl::Status ShowLingeringPods(Pass& pass, bool active) {
   const char* reason =
       message->empty() ? api::phase::kVerifyingConvergence : dispatch::kPodNotStopped;
   return pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+    // This replaces the explanation of a blocked proof. Its next reading finds the cause again.
+    if (next.phase() == api::phase::kBlocked) next.set_phase(api::phase::kVerifyingConvergence);
     pass.SetCondition(api::condition::kReady, false, reason, *message, next);
   });
 }
