@@ -160,6 +160,7 @@ class PassEnv final : public api::Env {
   api::Response Handle(const api::MonotonicClockCall&, api::Site) {
     api::Response response;
     response.time_ms = world_.now_ms - process().started_ms;
+    if (pause_.enabled) pause_.history.monotonic_readings.push_back(calls_);
     return response;
   }
   api::Response Handle(const api::RandomCall& call, api::Site) {

@@ -171,18 +171,26 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
   hasher.Int(works.size());
   for (const Work& work : works) {
     const auto& [resource, due, paused, entry, worker, request] = work;
-    // These follow from the position of the work.
+    // This and the worker follow from the position of the work.
     static_cast<void>(entry);
-    static_cast<void>(worker);
     if (request != nullptr) hasher.Hash(request->digest);
     AbsorbKey(resource, hasher);
     hasher.Bool(paused != nullptr);
     AbsorbDue(due, now_ms, options, hasher);
     if (paused == nullptr) continue;
-    const auto& [responses, tokens, walks, progress] = *paused;
+    const auto& [responses, monotonic_readings, tokens, walks, progress] = *paused;
     Loose loose(slower_ms, options, hasher);
     hasher.Int(responses.size());
-    for (const api::Response& response : responses) loose.Response(response, *walks);
+    for (size_t index = 0; index < responses.size(); ++index) {
+      if (!std::ranges::binary_search(monotonic_readings, index)) {
+        loose.Response(responses[index], *walks);
+        continue;
+      }
+      // This clock has its own origin. The pass compares its memory with the reading, not with now.
+      const int64_t read_ms = responses[index].time_ms;
+      hasher.Int(base::Bits(now_ms - started_ms - read_ms));
+      AbsorbMemory(*memories[worker], read_ms, options, hasher);
+    }
     for (const std::string& token : tokens) hasher.Text(token);
   }
   if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, slower_ms, options));

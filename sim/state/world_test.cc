@@ -154,6 +154,24 @@ TEST(DigestTest, ProcessStateIsInTheMemoryDigest) {
             "m");
 }
 
+TEST(DigestTest, APausedPassReadsTheMonotonicClockFromAnyOrigin) {
+  // The pass has read the clock a minute ago, when it had watched a Lease of 10 s for `watched_ms`.
+  const auto key = [](int64_t uptime_ms, int64_t watched_ms) {
+    const std::unique_ptr<TestStore> store = FullStore();
+    ProcessOf(*store).started_ms = store->world.now_ms - uptime_ms;
+    const auto pass = std::make_shared<PausedPass>();
+    const int64_t read_ms = uptime_ms - 60'000;
+    pass->responses.emplace_back().time_ms = read_ms;
+    pass->monotonic_readings = {0};
+    WorkOf(*store).paused = pass;
+    ProcessOf(*store).memories[0].Edit().leases["lease"].first_seen_ms = read_ms - watched_ms;
+    return StateKey(store->world, {});
+  };
+  EXPECT_EQ(key(100'000, 9'000), key(200'000, 9'000));
+  EXPECT_EQ(key(100'000, 10'000), key(100'000, 20'000));
+  EXPECT_NE(key(100'000, 9'000), key(100'000, 10'000));
+}
+
 TEST(DigestTest, GroundTruthIsInTheTruthDigest) {
   const auto of_operation = [](const std::function<void(OperationTruth&)>& change) {
     return Moved([&](TestStore& store) { change(store.world.truth.operations.Edit("operation")); });
