@@ -123,6 +123,15 @@ class TestApiRecording:
         assert (run.returncode, host.calls("bazel")) == (0, [])
 
 
+@pytest.mark.parametrize("verdict, code", (("only partly checked because of a limit", 0),
+                                           ("could not be run", 3)))
+def test_pairs_may_reach_their_limit_but_not_die(host, verdict, code):
+    host.copy_from_tree("tools/testing/pairs")
+    host.add_fake("../clone/stopgap", f"echo 'verdict: undecided; 1 of 9 {verdict}'\nexit 3\n")
+    host.add_fake("debian-bazel", "")
+    assert host.run_script("tools/testing/pairs", "1").returncode == code
+
+
 class TestStopgap:
     def test_builds_and_runs_in_the_callers_directory(self, host):
         run = host.run_script("stopgap", "gate", "a b")
