@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <csignal>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <set>
@@ -119,24 +121,39 @@ class GoGenerator {
     thread.Read(record_, before_.data(), sizeof before_);
   }
 
-  // Returns the address of the state, if it has changed by up to `draws_max` draws since the
-  // constructor.
-  std::optional<uint64_t> FindState(const Tracee& thread, uint64_t draws_max) const {
-    constexpr uint64_t kIncrement = 0xa0761d6478bd642f, kInverse = 0x939c72e4af1e62cf;
-    static_assert(kIncrement * kInverse == 1);
-    Words after = {};
+  struct State {
+    uint64_t address;
+    size_t size;
+  };
+
+  // Returns the state, if it has changed by up to `draws_max` draws since the constructor. Go 1.27
+  // has 32 bits of it, and earlier releases have 64.
+  std::optional<State> FindState(const Tracee& thread, uint64_t draws_max) const {
+    Bytes after = {};
     thread.Read(record_, after.data(), sizeof after);
-    for (size_t i = 0; i < after.size(); ++i) {
-      const uint64_t draws = (after[i] - before_[i]) * kInverse;
-      if (draws > 0 && draws <= draws_max) return record_ + i * sizeof(uint64_t);
+    return Find<uint64_t, 0xa0761d6478bd642f, 0x939c72e4af1e62cf>(after, draws_max).or_else([&] {
+      return Find<uint32_t, 0x53c5ca59, 0xca2cdde9>(after, draws_max);
+    });
+  }
+
+ private:
+  using Bytes = std::array<std::byte, 2048>;
+
+  // Each draw adds kIncrement to a Word.
+  template <class Word, Word kIncrement, Word kInverse>
+  std::optional<State> Find(const Bytes& after, uint64_t draws_max) const {
+    static_assert(kIncrement * kInverse == 1);
+    using Words = std::array<Word, sizeof after / sizeof(Word)>;
+    const auto earlier = std::bit_cast<Words>(before_), later = std::bit_cast<Words>(after);
+    for (size_t i = 0; i < later.size(); ++i) {
+      const Word draws = (later[i] - earlier[i]) * kInverse;
+      if (draws > 0 && draws <= draws_max) return State{record_ + i * sizeof(Word), sizeof(Word)};
     }
     return std::nullopt;
   }
 
- private:
-  using Words = std::array<uint64_t, 256>;
   uint64_t record_ = 0;
-  Words before_ = {};
+  Bytes before_ = {};
 };
 
 }  // namespace
@@ -151,7 +168,7 @@ bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Ra
   const GoGenerator generator(thread);
   const Period period = FindPeriod(stepper, probe.steps_max);
   if (period.positions.empty() || page.Now() != began) return false;
-  const std::optional<uint64_t> random_state = generator.FindState(thread, probe.steps_max);
+  const auto random_state = generator.FindState(thread, probe.steps_max);
   const bool may_be_counting = period.has_new_values && !random_state;
   if (may_be_counting && !probe.accepts_counting) return false;
   const Position head = std::ranges::min(period.positions, IsFurtherOut);
@@ -162,7 +179,7 @@ bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Ra
   for (int steps = 0; PositionOf(thread) != head; ++steps) {
     if (steps == probe.steps_max || !stepper.Step()) return false;
   }
-  if (random_state) WriteEntropy(thread, *random_state, sizeof(uint64_t), entropy);
+  if (random_state) WriteEntropy(thread, random_state->address, random_state->size, entropy);
   return true;
 }
 
