@@ -54,13 +54,18 @@ def _joined(findings: Iterable[str]) -> str:
     return "".join(dict.fromkeys(findings))
 
 
+def _shared_length(one: str, other: str) -> int:
+    """Returns the length of the texts' common prefix."""
+    return max(length for length in range(len(one) + 1) if other.startswith(one[:length]))
+
+
 def _unit_of(path: str, units: Sequence[compile_commands.Unit]) -> compile_commands.Unit | None:
     """Returns the unit that compiles a source, or that of the source nearest to a header."""
     if path.endswith(".cc"):
         return next((unit for unit in units if path in unit.sources), None)
     own_source = path.removesuffix(".h") + ".cc"
     return max(units, default=None, key=lambda unit: max(
-        len(os.path.commonprefix([own_source, source])) for source in unit.sources))
+        _shared_length(own_source, source) for source in unit.sources))
 
 
 def clang_tidy(root: pathlib.Path, paths: Sequence[str],
