@@ -5,7 +5,7 @@
 // disappears with the resource, so a warning Event is emitted first.
 //
 // See: delete-before-working, delete-a-migration, recovery-ends, deletion-waits-for-executors,
-// migration-claim-ended-by-deletion, finalizer-removed, docs/internals/decisions.md.
+// migration-claim-ended-by-deletion, finalizer-removed, docs/lifecycle/overview.md.
 
 #ifndef LIFECYCLE_MIGRATION_DELETION_H_
 #define LIFECYCLE_MIGRATION_DELETION_H_

@@ -3,7 +3,7 @@
 // A mutating claim may create at most one Job, so it can retry a failed create only if nothing was
 // stored. An error is ambiguous unless the request is known to have ended before the storage write.
 //
-// See: docs/internals/decisions.md#retry-a-rejected-create.
+// See: docs/lifecycle/overview.md#retry-a-rejected-create.
 
 #ifndef LIFECYCLE_RULES_CREATE_CLASS_H_
 #define LIFECYCLE_RULES_CREATE_CLASS_H_

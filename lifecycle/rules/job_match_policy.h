@@ -1,7 +1,7 @@
 // Selects how each caller compares a Job with its claim (job_claim.h).
 //
 // The specification also adjusts for a Plan's seal key. That is omitted because this implementation
-// does not seal payloads (docs/internals/decisions.md).
+// does not seal payloads (docs/lifecycle/overview.md).
 
 #ifndef LIFECYCLE_RULES_JOB_MATCH_POLICY_H_
 #define LIFECYCLE_RULES_JOB_MATCH_POLICY_H_

@@ -21,7 +21,7 @@
 namespace lifecycle::rules {
 
 // Bounds on the Lease duration. A migration with the longest Apply window (24 h) needs 24 h 2 min
-// (docs/internals/decisions.md#the-longest-lease-is-24-hours-and-two-minutes).
+// (docs/lifecycle/overview.md#the-longest-lease-is-24-hours-and-two-minutes).
 inline constexpr int64_t kLeaseDurationMinSeconds = 5;
 inline constexpr int64_t kLeaseDurationMaxSeconds = 24 * 3600 + 120;
 // Maximum attempts to acquire or release a Lease when writes conflict.

@@ -58,7 +58,7 @@ api::Response ErrorResponse(int code, const char* reason, std::string message) {
 constexpr char kTimeoutMessage[] = "request did not complete within the allowed duration";
 
 // Rejects a Job create before storage: with an unreachable webhook for a schema, and with
-// throttling for a migration (docs/internals/decisions.md#retry-a-rejected-create).
+// throttling for a migration (docs/lifecycle/overview.md#retry-a-rejected-create).
 uint8_t RefusalOfJob(const api::Request& request) {
   const auto& owners = static_cast<const api::Job&>(*request.body).metadata().owner_references();
   const bool schema = !owners.empty() && owners[0].kind() == api::KindName(api::Kind::kPtahSchema);

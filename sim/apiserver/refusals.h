@@ -1,6 +1,6 @@
 // The recorded answers with which the API server refuses a write (refusals.tsv).
 //
-// See: docs/internals/decisions.md#retry-a-rejected-create.
+// See: docs/lifecycle/overview.md#retry-a-rejected-create.
 
 #ifndef SIM_APISERVER_REFUSALS_H_
 #define SIM_APISERVER_REFUSALS_H_
