@@ -30,6 +30,7 @@ for target in "$@"; do
   cat >"$program" <<END
 #!/bin/bash
 echo "$(cat sim/clock.cc): \\$*, in \\$PWD"
+echo "\\$STOPGAP_CALLED" >"$LOG/called"
 exit 7
 END
   chmod 555 "$program"

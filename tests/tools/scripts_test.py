@@ -138,6 +138,13 @@ class TestStopgap:
         assert run.out == f"first: gate a b, in {host.tmp}/elsewhere\n"
         assert run.returncode == 7
 
+    def test_reports_suggest_the_bare_name_only_if_it_is_on_the_path(self, host):
+        host.run_script("stopgap", "gate")
+        assert host.calls("called") == [f"{host.clone}/stopgap"]
+        os.symlink(f"{host.clone}/stopgap", f"{host.tmp}/bin/stopgap")
+        host.run_script(f"{host.tmp}/bin/stopgap", "gate")
+        assert host.calls("called") == ["stopgap"]
+
     def test_the_command_and_its_program_are_one_build(self, host):
         for builds, name in enumerate(("gate", "try"), start=1):
             host.write("clone/sim/clock.cc", name)
