@@ -61,7 +61,7 @@ constexpr ReferencePage kRulesPage = {
     "The [overview](overview.md) shows how the rules fit together. A full gate fails if a rule is "
     "never followed, unless it is exempt from coverage."};
 constexpr ReferencePage kWritesReferencePage = {
-    "lifecycle/writes.md", "Durable writes", "`model/catalog/writes.cc` and `declared_writes.cc`",
+    "lifecycle/writes.md", "Names of writes", "`model/catalog/writes.cc` and `declared_writes.cc`",
     "These are all the changes that the controllers store. One request can match several entries. "
     "Paths outside `metadata` and `spec` are relative to `status`. "
     "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "

@@ -163,6 +163,23 @@ class TestPage:
         self.press(page, browser.ARROW_DOWN)
         assert self.address(page) == "cause-1/step-1"
 
+    def test_keys_scroll_after_the_jump_to_the_matrix(self, page):
+        page.execute_script("choose('cause-1', 0, false)")
+        page.find_element("css selector", "#to-matrix button").click()
+        self.press(page, browser.ARROW_DOWN)
+        assert self.address(page) == "cause-1/step-0"
+
+    def test_the_details_agree_with_the_headline_and_the_run(self, gate, chromium):
+        gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html#cause-1/step-3")
+        stops = [one.text for one in chromium.find_elements("css selector", "button.stop")]
+        taken = next(at for at, stop in enumerate(stops) if "violation 1" in stop)
+        assert stops[taken + 1:]
+        for at, stop in enumerate(stops):
+            assert ("not reached in this run" in stop) == (at > taken)
+        chromium.find_element("css selector", "#checks summary").click()
+        assert "had already been applied" in chromium.find_element("id", "checks").text
+
     def test_a_link_and_a_key_bring_the_step_into_view(self, gate, chromium):
         def is_in_view():
             return chromium.execute_script("""
@@ -263,3 +280,6 @@ class TestPage:
     def test_fits_a_phone(self, page):
         for width in (360, 1400):
             assert browser.page_width(page, width) <= width
+            assert page.execute_script("""
+                const table = document.querySelector('#guarantees .scroll');
+                return table.scrollHeight <= table.clientHeight""")

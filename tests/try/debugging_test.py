@@ -117,6 +117,15 @@ def test_the_matrix_keeps_its_names_and_counts_the_hidden_columns(page):
     browser.page_width(page, 1400)
 
 
+def test_the_matrix_begins_with_the_faults_that_fail(page):
+    page.execute_script("""
+        data.matrix.faults.reverse();
+        $('matrix').replaceChildren();
+        showMatrix()""")
+    assert texts(page, "#matrix tbody td")[0] == "bug 1"
+    page.refresh()
+
+
 def test_the_filter_of_checks_ignores_case(page):
     page.find_element("css selector", "#checks summary").click()
     page.find_element("css selector", "#checks input").send_keys("job")
