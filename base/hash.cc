@@ -1,5 +1,6 @@
 #include "base/hash.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -19,6 +20,13 @@ Hasher& Hasher::Text(absl::string_view text) {
   const size_t start = words_.size();
   words_.resize(start + (text.size() + sizeof(uint64_t) - 1) / sizeof(uint64_t));
   std::memcpy(&words_[start], text.data(), text.size());
+  return *this;
+}
+
+Hasher& Hasher::Append(const Hasher& other) {
+  const size_t start = words_.size();
+  words_.resize(start + other.words_.size());
+  std::ranges::copy(other.words_, words_.begin() + start);
   return *this;
 }
 

@@ -44,6 +44,8 @@ class Hasher {
   Hasher& Bool(bool value) { return Int(value ? 2 : 1); }
   Hasher& Hash(const Hash128& value) { return Int(value.hi).Int(value.lo); }
   Hasher& Text(absl::string_view text);
+  // Adds all values that were added to `other`.
+  Hasher& Append(const Hasher& other);
 
   // Returns the hash of the values added so far. More values may be added afterwards.
   Hash128 Finish() const;

@@ -188,12 +188,14 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   Crew crew(scenarios.size());
   const std::vector<size_t> by_size =
       BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst : SizeOrder::kLargestFirst);
-  std::vector<size_t> by_start = by_size;
+  std::vector<size_t> by_start = request.stops_after ? by_size : BySimilarity(scenarios);
   std::stable_partition(by_start.begin(), by_start.end(), [&](size_t index) {
     return request.first.contains(scenarios[index].name);
   });
   std::vector<Task> tasks;
+  std::vector<std::string> names;
   for (const size_t index : by_start) {
+    names.push_back(scenarios[index].name);
     const Position position = {.number = tasks.size() + 1, .count = scenarios.size()};
     tasks.push_back([&, index, position] { return ExploreOne(request, index, position, crew); });
   }
@@ -228,7 +230,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
     if (crew.must_stop.Set(0)) killed_at = absl::Now() + kTimeToReport;
     return absl::Now() < killed_at && absl::c_any_of(by_start, awaits_a_violation);
   };
-  RunTasks(tasks, request.parallel, take, keep_going, kWorkerBytes);
+  RunTasks(tasks, request.parallel, take, keep_going, kWorkerBytes, BytesOf(names));
   ShowProgress(request, "");
 
   if (!stopped) {

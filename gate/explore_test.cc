@@ -95,6 +95,14 @@ TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{2, 1, 0}));
 }
 
+TEST(ExploringTest, SmallScenariosThatBeginAlikeStartTogether) {
+  const TemporaryRoot tree("similar");
+  for (const char* name : {"a", "c", "e"}) tree.Add(name, "family: SCHEMA\n");
+  for (const char* name : {"b", "d", "f"}) tree.Add(name, "family: SCHEMA\nfrom_start: true\n");
+  ASSERT_TRUE(base::WriteFile(OrderPath(), "a 1\nb 2\nc 3\nd 90000\ne 80000\n").ok());
+  EXPECT_EQ(BySimilarity(*ScenariosNamed({})), (std::vector<size_t>{5, 3, 4, 2, 0, 1}));
+}
+
 TEST(ExploringTest, ShardsGetEqualSumsOfSizes) {
   const TemporaryRoot tree("shards");
   for (const char* name : {"a", "b", "c", "d", "e"}) tree.Add(name, "family: SCHEMA\n");
@@ -179,17 +187,19 @@ TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
   int count = 0;
   const Task counts = [&] { return absl::StrCat(++count); };
   const std::vector<Task> tasks = {counts, counts, []() -> std::string { _exit(7); }, counts};
-  const auto outputs = [&](size_t reuse_below_bytes) {
+  const auto outputs = [&](size_t reuse_below_bytes, const std::vector<size_t>& bytes = {}) {
     std::string all;
     const auto add = [&](size_t, const std::optional<std::string>& one) {
       all += one.value_or("-");
       return true;
     };
-    RunTasks(tasks, 1, add, /*keep_going=*/nullptr, reuse_below_bytes);
+    RunTasks(tasks, 1, add, /*keep_going=*/nullptr, reuse_below_bytes, bytes);
     return all;
   };
   EXPECT_EQ(outputs(SIZE_MAX), "12-1");
   EXPECT_EQ(outputs(1024), "11-1");
+  EXPECT_EQ(outputs(SIZE_MAX / 2, {SIZE_MAX / 2, 1024}), "12-1");
+  EXPECT_EQ(outputs(SIZE_MAX / 2, {1024, SIZE_MAX / 2}), "11-1");
 }
 
 }  // namespace

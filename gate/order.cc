@@ -1,9 +1,11 @@
 #include "gate/order.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <numeric>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -12,12 +14,13 @@
 #include "absl/strings/str_split.h"
 #include "base/command.h"
 #include "base/files.h"
+#include "model/scenarios/scenario.pb.h"
 
 namespace gate {
 namespace {
 
 // Returns the size of each scenario in the file, or nullopt if it has none.
-std::vector<std::optional<uint64_t>> SizesOf(const std::vector<model::LoadedScenario>& scenarios) {
+std::vector<std::optional<uint64_t>> SizesOf(const std::vector<std::string>& names) {
   std::map<std::string, std::optional<uint64_t>> by_name;
   const std::string text = base::ReadFile(OrderPath()).value_or("");
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
@@ -25,8 +28,14 @@ std::vector<std::optional<uint64_t>> SizesOf(const std::vector<model::LoadedScen
     if (uint64_t size = 0; absl::SimpleAtoi(words.second, &size)) by_name[words.first] = size;
   }
   std::vector<std::optional<uint64_t>> sizes;
-  for (const model::LoadedScenario& scenario : scenarios) sizes.push_back(by_name[scenario.name]);
+  for (const std::string& name : names) sizes.push_back(by_name[name]);
   return sizes;
+}
+
+std::vector<std::optional<uint64_t>> SizesOf(const std::vector<model::LoadedScenario>& scenarios) {
+  std::vector<std::string> names;
+  for (const model::LoadedScenario& scenario : scenarios) names.push_back(scenario.name);
+  return SizesOf(names);
 }
 
 }  // namespace
@@ -35,6 +44,13 @@ std::string OrderPath() { return absl::StrCat(base::Root(), "/scenarios/order.tx
 
 uint64_t SizeOf(const model::CheckResult& result) {
   return result.statistics.passes + result.steps_of_cut_runs;
+}
+
+std::vector<size_t> BytesOf(const std::vector<std::string>& names) {
+  constexpr size_t kBytesPerPass = 6000;
+  std::vector<size_t> bytes;
+  for (const auto& size : SizesOf(names)) bytes.push_back(size.value_or(0) * kBytesPerPass);
+  return bytes;
 }
 
 std::string OrderText(const reports::GateReport& report) {
@@ -56,6 +72,20 @@ std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
     return are_listed && size_order == SizeOrder::kLargestFirst ? sizes[a] > sizes[b]
                                                                 : sizes[a] < sizes[b];
   });
+  return order;
+}
+
+std::vector<size_t> BySimilarity(const std::vector<model::LoadedScenario>& scenarios) {
+  constexpr uint64_t kLarge = 20'000;  // A few seconds.
+  const std::vector<std::optional<uint64_t>> sizes = SizesOf(scenarios);
+  std::vector<size_t> order = BySize(scenarios, SizeOrder::kLargestFirst);
+  const auto is_small = [&](size_t at) { return sizes[at].value_or(kLarge) < kLarge; };
+  const auto beginning = [&](size_t at) {
+    const model::Scenario& one = *scenarios[at].scenario;
+    return std::tuple(one.family(), one.policy(), one.statements(), one.from_start(),
+                      one.from_last_reading());
+  };
+  std::ranges::stable_sort(absl::c_find_if(order, is_small), order.end(), {}, beginning);
   return order;
 }
 

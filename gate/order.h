@@ -23,6 +23,9 @@ std::string OrderPath();
 // Returns the size of a scenario: an estimate of its CPU time from its counts, in passes.
 uint64_t SizeOf(const model::CheckResult& result);
 
+// Returns an estimate of the memory that each scenario adds to its worker, or 0 if it is unlisted.
+std::vector<size_t> BytesOf(const std::vector<std::string>& names);
+
 // The size of the durable-write table's check, which the last shard of a full gate makes.
 inline constexpr uint64_t kSizeOfTheTable = 120'000;
 
@@ -38,6 +41,11 @@ enum class SizeOrder {
 // as new ones, come first in either order.
 std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
                            SizeOrder size_order);
+
+// Returns the indices of `scenarios` in the order in which to start them, if all are explored.
+// Large and unlisted ones come first, as in kLargestFirst. The others are grouped by how they
+// begin, so that a worker finds more of their passes in its cache.
+std::vector<size_t> BySimilarity(const std::vector<model::LoadedScenario>& scenarios);
 
 // Returns the shard of each scenario, from 1 to `shards`, so that their sizes add up about equally.
 // One that the file does not list counts as of average size. The last shard has other work of

@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
+#include "gate/order.h"
 #include "gate/table_examples.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
@@ -173,7 +174,7 @@ absl::StatusOr<model::TableGraphs> ExploreInWorkers(model::TableRequest request,
     while (status.ok() && waiting.contains(graphs.size())) status = accept_next();
     return status.ok();
   };
-  RunTasks(tasks, parallel, take, keep_going, kWorkerBytes);
+  RunTasks(tasks, parallel, take, keep_going, kWorkerBytes, BytesOf(names));
   if (keep_going && !keep_going()) return absl::CancelledError("the run was interrupted");
   RETURN_IF_ERROR(status);
   return graphs;

@@ -65,7 +65,7 @@ class Worker {
   }
 
   // Waits for the task's output. Returns nullopt if the child failed.
-  std::optional<std::string> Finish(size_t reuse_below_bytes) {
+  std::optional<std::string> Finish() {
     task_.reset();
     ReplyHeader header;
     std::optional<std::string> output;
@@ -73,11 +73,20 @@ class Worker {
       output.emplace(header.output_bytes, '\0');
       if (!TransferAll(recv, fd_, output->data(), output->size())) output.reset();
     }
-    if (!output || header.peak_memory_bytes >= reuse_below_bytes) Stop();
+    peak_memory_bytes_ = header.peak_memory_bytes;
+    if (!output) Stop();
     return output;
   }
 
+  void Stop() {
+    if (fd_ >= 0) close(std::exchange(fd_, -1));
+    if (pid_ < 0) return;
+    kill(pid_, SIGKILL);
+    base::Wait(std::exchange(pid_, -1));
+  }
+
   std::optional<size_t> task() const { return task_; }
+  size_t peak_memory_bytes() const { return peak_memory_bytes_; }
   int fd() const { return fd_; }
 
  private:
@@ -98,16 +107,10 @@ class Worker {
     fd_ = fds[0];
   }
 
-  void Stop() {
-    if (fd_ >= 0) close(std::exchange(fd_, -1));
-    if (pid_ < 0) return;
-    kill(pid_, SIGKILL);
-    base::Wait(std::exchange(pid_, -1));
-  }
-
   pid_t pid_ = -1;
   int fd_ = -1;
   std::optional<size_t> task_;
+  size_t peak_memory_bytes_ = 0;  // After the last task.
 };
 
 // Waits briefly and returns the workers whose task has ended.
@@ -136,13 +139,16 @@ int DefaultWorkers() {
 
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<bool(size_t, const std::optional<std::string>&)>& done,
-              const std::function<bool()>& keep_going, size_t reuse_below_bytes) {
+              const std::function<bool()>& keep_going, size_t reuse_below_bytes,
+              const std::vector<size_t>& bytes_of_tasks) {
   std::vector<Worker> workers(static_cast<size_t>(parallel));
   size_t next = 0;
   size_t ended = 0;
   while (ended < tasks.size() && (!keep_going || keep_going())) {
     for (Worker& worker : workers) {
       for (; !worker.task() && next < tasks.size(); ++next) {
+        const size_t bytes = next < bytes_of_tasks.size() ? bytes_of_tasks[next] : 0;
+        if (worker.peak_memory_bytes() + bytes >= reuse_below_bytes) worker.Stop();
         if (worker.Begin(tasks, next)) continue;
         ++ended;
         if (!done(next, std::nullopt)) return;
@@ -151,7 +157,7 @@ void RunTasks(const std::vector<Task>& tasks, int parallel,
     for (Worker* worker : AwaitWorkers(workers)) {
       const size_t index = *worker->task();
       ++ended;
-      if (!done(index, worker->Finish(reuse_below_bytes))) return;
+      if (!done(index, worker->Finish())) return;
     }
   }
 }

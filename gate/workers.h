@@ -14,7 +14,7 @@
 namespace gate {
 
 // A worker keeps its caches for its next task until it has used this much memory.
-inline constexpr size_t kWorkerBytes = size_t{640} << 20;
+inline constexpr size_t kWorkerBytes = size_t{600} << 20;
 
 // Returns the number of workers without --parallel: one for each core that this process may use,
 // within its memory limit.
@@ -28,10 +28,12 @@ using Task = std::function<std::string()>;
 // further task.
 //
 // A child whose peak resident memory is below `reuse_below_bytes` runs further tasks, which see the
-// memory of its earlier ones. By default each task has a new child.
+// memory of its earlier ones. That must leave room for the task's entry in `bytes_of_tasks`, if it
+// has one. By default each task has a new child.
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<bool(size_t, const std::optional<std::string>&)>& done,
-              const std::function<bool()>& keep_going = nullptr, size_t reuse_below_bytes = 0);
+              const std::function<bool()>& keep_going = nullptr, size_t reuse_below_bytes = 0,
+              const std::vector<size_t>& bytes_of_tasks = {});
 
 }  // namespace gate
 

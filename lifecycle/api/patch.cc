@@ -41,6 +41,7 @@ void WriteBytes(const Message& message, size_t size, std::string& bytes) {
 
 // Compares serialized bytes, which is much faster than reflection.
 bool SameMessage(const Message& a, const Message& b) {
+  if (&a == &b) return true;
   const size_t size = a.ByteSizeLong();
   if (size != b.ByteSizeLong()) return false;
   // Reused between calls to avoid allocations.
@@ -186,6 +187,7 @@ class Differ {
       const Reflection* reflection = base.GetReflection();
       const Message& of_base = reflection->GetMessage(base, field.descriptor);
       const Message& of_next = reflection->GetMessage(next, field.descriptor);
+      if (&of_base == &of_next && IsPresent(base, field)) return;
       WriteBytes(of_base, of_base.ByteSizeLong(), base_bytes_);
       WriteBytes(of_next, of_next.ByteSizeLong(), next_bytes_);
       Descend(base, next, field, base_bytes_, next_bytes_);
@@ -310,29 +312,10 @@ void CopyList(const Message& from, const FieldDescriptor* field, Message* to) {
   }
 }
 
-void MergeField(const Message& from, const Field& field, Message* to);
-
 // Merges all present fields of `from` into `to`, like a JSON merge patch.
 void MergeAll(const Message& from, Message* to) {
   for (const Field& field : FieldsOf(from.GetDescriptor())) {
     if (IsPresent(from, field)) MergeField(from, field, to);
-  }
-}
-
-void MergeField(const Message& from, const Field& field, Message* to) {
-  const Reflection* reflection = from.GetReflection();
-  switch (field.shape) {
-    case Shape::kScalar:
-      return CopyScalar(from, field.descriptor, to);
-    case Shape::kMessage:
-      return MergeAll(reflection->GetMessage(from, field.descriptor),
-                      reflection->MutableMessage(to, field.descriptor));
-    case Shape::kRepeated:
-      return CopyList(from, field.descriptor, to);
-    case Shape::kMap:
-      for (const MapEntry& entry : SortedEntries(from, field)) {
-        SetEntry(to, field, *entry.key, entry.value);
-      }
   }
 }
 
@@ -383,6 +366,23 @@ std::vector<FieldPath> Diff(const Message& base, const Message& next) {
   Differ differ;
   differ.Compare(base, next);
   return differ.Take();
+}
+
+void MergeField(const Message& from, const Field& field, Message* to) {
+  const Reflection* reflection = from.GetReflection();
+  switch (field.shape) {
+    case Shape::kScalar:
+      return CopyScalar(from, field.descriptor, to);
+    case Shape::kMessage:
+      return MergeAll(reflection->GetMessage(from, field.descriptor),
+                      reflection->MutableMessage(to, field.descriptor));
+    case Shape::kRepeated:
+      return CopyList(from, field.descriptor, to);
+    case Shape::kMap:
+      for (const MapEntry& entry : SortedEntries(from, field)) {
+        SetEntry(to, field, *entry.key, entry.value);
+      }
+  }
 }
 
 void ApplyPatch(const std::vector<FieldPath>& paths, const Message& values, Message* target) {

@@ -23,6 +23,8 @@ class Message;
 
 namespace lifecycle::api {
 
+struct Field;
+
 // The path from an object's root to one field or map entry.
 struct FieldPath {
   std::vector<const google::protobuf::FieldDescriptor*> fields;
@@ -52,6 +54,10 @@ std::vector<FieldPath> Diff(const google::protobuf::Message& base,
 // fields that are absent in `values`, replaces lists and merges messages.
 void ApplyPatch(const std::vector<FieldPath>& paths, const google::protobuf::Message& values,
                 google::protobuf::Message* target);
+
+// Merges one field that `from` has into `to`, in the same way.
+void MergeField(const google::protobuf::Message& from, const Field& field,
+                google::protobuf::Message* to);
 
 // Returns whether two messages of the same type have equal values and field presence.
 bool Equal(const google::protobuf::Message& a, const google::protobuf::Message& b);

@@ -123,7 +123,8 @@ const Concessions& ConcessionsOf(absl::string_view design) {
                                                     {"older", older},
                                                     {"older-patched", patched}};
   }());
-  return by_design.at(by_design.contains(design) ? design : "current");
+  static const Concessions& current = by_design.at("current");
+  return !design.empty() && by_design.contains(design) ? by_design.at(design) : current;
 }
 
 }  // namespace model

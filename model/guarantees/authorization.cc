@@ -41,7 +41,7 @@ PlanKind KindOf(const sim::World& world, const api::PtahSchema& schema) {
 
 template <class Plan>
 bool IsVerifiedFor(const sim::World& world, const std::string& resource_uid, const Plan& plan) {
-  return absl::c_binary_search(world.truth.verified_under,
+  return absl::c_binary_search(*world.truth.verified_under,
                                absl::StrCat(resource_uid, " ", plan.artifact_digest(), " ",
                                             plan.verification_policy_digest()));
 }

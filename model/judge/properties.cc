@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -82,7 +83,7 @@ const PropertyInfo& InfoOf(Property property) {
 
 std::optional<Property> PropertyByName(absl::string_view name) {
   static const auto& by_name = *new auto([] {
-    std::map<absl::string_view, Property> numbers;
+    absl::flat_hash_map<absl::string_view, Property> numbers;  // Never iterated.
     for (const PropertyInfo& info : Properties()) {
       const bool is_new = numbers.emplace(info.name, static_cast<Property>(numbers.size())).second;
       STOPGAP_CHECK(is_new, absl::StrCat("two properties are named ", info.name));

@@ -12,6 +12,9 @@ namespace {
 
 namespace api = lifecycle::api;
 
+// To bound memory, all responses are forgotten after this many.
+constexpr uint64_t kRememberedMax = 16'384;
+
 bool Same(const api::AnyStored& a, const api::AnyStored& b) {
   return a.object == b.object && a.version == b.version;
 }
@@ -100,6 +103,7 @@ uint64_t AdmissionMemo::asked() const { return state_->asked; }
 
 api::AdmissionResponse AdmissionMemo::Review(const api::AdmissionRequest& request,
                                              const api::DirectReader& reader) const {
+  if (state_->asked % kRememberedMax == 0) state_->by_after.clear();
   std::vector<Remembered>& known =
       state_->by_after[request.after != nullptr ? request.after.get() : request.before.get()];
   for (const Remembered& one : known) {

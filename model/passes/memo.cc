@@ -2,14 +2,14 @@
 
 #include <google/protobuf/message.h>
 
-#include <map>
-#include <optional>
+#include <deque>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/container/node_hash_set.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -25,18 +25,51 @@ namespace api = lifecycle::api;
 // Every Nth pass is verified against the real controller if it was a cache hit.
 constexpr uint64_t kSampleEvery = 64;
 
-// To bound memory, the trees are discarded when they hold this many calls.
-constexpr size_t kCallsMax = 700'000;
+// To bound memory, the trees are discarded when they hold this many edges, or when one scenario
+// has added this many distinct calls. Most are writes, each with an object of several kilobytes.
+constexpr size_t kEdgesMax = 1'000'000;
+constexpr size_t kCallsMax = 18'000;
 
-// Equal responses have equal fingerprints. These depend on addresses, so they serve only for
-// lookup.
-size_t FingerprintOf(const api::Response& response) {
-  // NOLINT(hash): never part of a key or an output.
-  size_t hash = absl::HashOf(response.stored.object.get(), response.time_ms);
-  // NOLINT(hash): likewise.
-  for (const api::AnyStored& one : response.list) hash = absl::HashOf(hash, one.object.get());
-  return hash;
-}
+// The hashes in this file depend on addresses, so they are never part of a key or an output.
+struct HashOfResponse {
+  size_t operator()(const api::Response& response) const {
+    const auto& [status, stored, list, bytes, time_ms] = response;
+    // NOLINT(hash): see above.
+    size_t hash = absl::HashOf(status.message(), stored.object, stored.version, bytes, time_ms);
+    // NOLINT(hash): likewise.
+    for (const api::AnyStored& one : list) hash = absl::HashOf(hash, one.object, one.version);
+    return hash;
+  }
+};
+
+struct EqualResponses {
+  bool operator()(const api::Response& a, const api::Response& b) const {
+    return SameResponse(a, b);
+  }
+};
+
+// Hashes the site, and what usually differs between two calls from it.
+struct HashOfCall {
+  size_t operator()(const api::Call& call) const {
+    const auto with = [&](const auto&... values) {
+      return absl::HashOf(call.site.line, values...);  // NOLINT(hash): see above.
+    };
+    if (const auto* write = std::get_if<api::Request>(&call.body))
+      return with(write->body, write->version, write->uid);
+    if (const auto* read = std::get_if<api::ReadCall>(&call.body)) return with(read->key.name);
+    if (const auto* log = std::get_if<api::LogCall>(&call.body)) return with(log->pod);
+    if (const auto* event = std::get_if<api::EventCall>(&call.body)) return with(event->message);
+    if (const auto* entry = std::get_if<api::JournalCall>(&call.body)) return with(entry->rule);
+    return with();
+  }
+};
+
+struct EqualCallsAndSites {
+  bool operator()(const api::Call& a, const api::Call& b) const {
+    return a.site.line == b.site.line && a.site.file == b.site.file &&
+           a.site.function == b.site.function && SameCall(a, b);
+  }
+};
 
 bool SameStored(const api::AnyStored& a, const api::AnyStored& b) {
   return a.object == b.object && a.version == b.version;
@@ -57,7 +90,7 @@ bool Same(const api::ListCall& a, const api::ListCall& b) {
 bool Same(const api::Request& a, const api::Request& b) {
   return a.verb == b.verb && a.key == b.key && a.subresource == b.subresource &&
          a.version == b.version && a.uid == b.uid && a.sender == b.sender &&
-         a.changed == b.changed && SameBody(a.body, b.body);
+         a.propagation == b.propagation && a.changed == b.changed && SameBody(a.body, b.body);
 }
 bool Same(const api::LogCall& a, const api::LogCall& b) {
   return a.namespace_ == b.namespace_ && a.pod == b.pod && a.container == b.container;
@@ -140,38 +173,16 @@ base::Hash128 HashOf(const api::Memory& memory) {
 
 // A tree node holds either the controller's next call or its result.
 struct PassMemo::Node {
-  std::optional<api::Call> call;
-  std::optional<PassEnd> end;
-  // Most calls only ever get one response. Later ones are indexed by FingerprintOf().
-  std::unique_ptr<Edge> first;
-  std::multimap<size_t, std::unique_ptr<Edge>> others;
-
-  Edge* Find(const api::Response& response) const;
-  Edge* Add(api::Response response);
+  const api::Call* call = nullptr;
+  std::unique_ptr<const PassEnd> end;
+  Edge* first = nullptr;  // Most calls only ever get one response. Roots has the later ones.
 };
 
 struct PassMemo::Edge {
   const Node* from = nullptr;
-  api::Response response;
+  const api::Response* response = nullptr;
   Node to = {};
 };
-
-PassMemo::Edge* PassMemo::Node::Find(const api::Response& response) const {
-  if (first != nullptr && SameResponse(first->response, response)) return first.get();
-  for (auto [at, last] = others.equal_range(FingerprintOf(response)); at != last; ++at) {
-    if (SameResponse(at->second->response, response)) return at->second.get();
-  }
-  return nullptr;
-}
-
-PassMemo::Edge* PassMemo::Node::Add(api::Response response) {
-  std::unique_ptr<Edge>& edge =
-      first == nullptr ? first : others.emplace(FingerprintOf(response), nullptr)->second;
-  edge = std::make_unique<Edge>();
-  edge->from = this;
-  edge->response = std::move(response);
-  return edge.get();
-}
 
 struct PassMemo::Roots {
   struct Root {
@@ -186,8 +197,29 @@ struct PassMemo::Roots {
   absl::flat_hash_map<base::Hash128, std::vector<std::unique_ptr<Root>>, base::HashOfHash>
       by_memory;
   sim::RequestBodies bodies;
-  size_t calls = 0;                                             // In all trees.
+  // Few calls and responses are distinct, so the trees share them. None of these is iterated.
+  absl::node_hash_set<api::Call, HashOfCall, EqualCallsAndSites> calls;
+  absl::node_hash_set<api::Response, HashOfResponse, EqualResponses> responses;
+  std::deque<Edge> edges;
+  absl::flat_hash_map<std::pair<const Node*, const api::Response*>, Edge*> later_edges;
   absl::flat_hash_set<base::Hash128, base::HashOfHash> routes;  // Sequences of call sites so far.
+  size_t earlier_calls = 0;  // The size of `calls` when the current scenario began.
+
+  const api::Call* Intern(const api::Call& call) {
+    if (!std::holds_alternative<api::Request>(call.body)) return &*calls.insert(call).first;
+    api::Call write = call;
+    bodies.Intern(std::get<api::Request>(write.body));
+    return &*calls.insert(std::move(write)).first;
+  }
+
+  // Returns the edge of `response`, which is added if `from` has none.
+  Edge& Follow(Node& from, api::Response response) {
+    if (from.first != nullptr && SameResponse(*from.first->response, response)) return *from.first;
+    const api::Response* interned = &*responses.insert(std::move(response)).first;
+    Edge*& edge = from.first == nullptr ? from.first : later_edges[{&from, interned}];
+    if (edge == nullptr) edge = &edges.emplace_back(Edge{&from, interned});
+    return *edge;
+  }
 };
 
 // Replays the responses along a known path, without side effects.
@@ -199,7 +231,7 @@ class PassMemo::Rerun final : public api::Env {
   api::Response Execute(const api::Call& call) override {
     if (departure_.empty() && (IsAtEnd() || !SameCall(call, *Expected())))
       departure_ = Departure(resource_, Expected(), &call);
-    return departure_.empty() ? path_[next_++]->response : ResponseAfterDeparture();
+    return departure_.empty() ? *path_[next_++]->response : ResponseAfterDeparture();
   }
 
   // Whether the pass has followed the whole path.
@@ -213,7 +245,7 @@ class PassMemo::Rerun final : public api::Env {
 
  private:
   const api::Call* Expected() const {
-    return next_ == path_.size() ? nullptr : &*path_[next_]->from->call;
+    return next_ == path_.size() ? nullptr : path_[next_]->from->call;
   }
 
   const api::Key& resource_;
@@ -230,13 +262,11 @@ class PassMemo::Recorder final : public api::Env {
 
   api::Response Execute(const api::Call& call) override {
     if (!known_.IsAtEnd()) return known_.Execute(call);
-    at_->call = call;
-    ++roots_.calls;
-    if (auto* request = std::get_if<api::Request>(&at_->call->body)) roots_.bodies.Intern(*request);
-    Edge* edge = at_->Add(live_.Execute(*at_->call));
-    added_.push_back(edge);
-    at_ = &edge->to;
-    return edge->response;
+    at_->call = roots_.Intern(call);
+    Edge& edge = roots_.Follow(*at_, live_.Execute(*at_->call));
+    added_.push_back(&edge);
+    at_ = &edge.to;
+    return *edge.response;
   }
 
   // Returns the current node, and the new edges that lead to it.
@@ -292,18 +322,18 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
 
 PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   ++passes_;
-  if (roots_->calls >= kCallsMax) roots_ = std::make_unique<Roots>();
+  if (roots_->edges.size() >= kEdgesMax ||
+      roots_->calls.size() >= roots_->earlier_calls + kCallsMax)
+    roots_ = std::make_unique<Roots>();
   std::vector<const Edge*> path;
   path.reserve(64);  // Enough for most passes.
   Node* at = &RootOf(key);
-  while (at->call.has_value()) {
-    api::Response response = env.Execute(*at->call);
-    Edge* edge = at->Find(response);
-    if (edge == nullptr) edge = at->Add(std::move(response));
-    path.push_back(edge);
-    at = &edge->to;
+  while (at->call != nullptr) {
+    Edge& edge = roots_->Follow(*at, env.Execute(*at->call));
+    path.push_back(&edge);
+    at = &edge.to;
   }
-  if (at->end.has_value()) {
+  if (at->end != nullptr) {
     if (verifies_every_pass_ || passes_ % kSampleEvery == 0) CheckSample(key, path, *at, code);
     return *at->end;
   }
@@ -318,7 +348,7 @@ PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
     if (nondeterminism_.empty()) nondeterminism_ = known.DepartureFromPath();
     return end;
   }
-  recorder.at().end = end;
+  recorder.at().end = std::make_unique<PassEnd>(end);
   path.insert(path.end(), recorder.added().begin(), recorder.added().end());
   // A hidden cache shows when code runs for the second time, so each new route is repeated at once.
   base::Hasher route;
@@ -327,6 +357,8 @@ PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   if (is_new_route || verifies_every_pass_) CheckSample(key, path, recorder.at(), code);
   return end;
 }
+
+void PassMemo::BeginScenario() { roots_->earlier_calls = roots_->calls.size(); }
 
 std::string PassMemo::TakeNondeterminism() {
   if (!nondeterminism_.empty()) roots_ = std::make_unique<Roots>();

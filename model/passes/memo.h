@@ -65,6 +65,9 @@ class PassMemo {
   // Executes one pass against `env`, calling `code` on a cache miss. Each call reaches `env` once.
   PassEnd Run(const Key& key, lifecycle::api::Env& env, const Code& code);
 
+  // Renews the allowance of memory. The memo forgets everything if one scenario uses that up.
+  void BeginScenario();
+
   // Reruns every later pass, instead of a sample.
   void VerifyEveryPass() { verifies_every_pass_ = true; }
 

@@ -107,6 +107,14 @@ TEST_F(MemoTest, AMissDoesNotRepeatEarlierCalls) {
   EXPECT_EQ(env_.calls, 2);
 }
 
+TEST_F(MemoTest, FindsEachOfManyResponsesAgain) {
+  env_.job = StoredJob("job", 1);
+  for (int round = 0; round < 2; ++round) {
+    for (env_.job.version = 1; env_.job.version <= 50; ++env_.job.version) Run();
+    EXPECT_EQ(memo_.executed(), 50u);
+  }
+}
+
 TEST_F(MemoTest, AnotherMemoryConfigurationOrResourceIsAnotherPass) {
   env_.job = StoredJob("job", 1);
   Run();

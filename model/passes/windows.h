@@ -43,6 +43,12 @@ struct Boundary {
   // empty.
   std::string source = {};
   friend auto operator<=>(const Boundary&, const Boundary&) = default;
+  template <class Hash>
+  friend Hash AbslHashValue(Hash hash, const Boundary& one) {
+    hash = Hash::combine(std::move(hash), one.resource.name, one.after, one.claim);
+    for (const Write write : one.writes) hash = Hash::combine(std::move(hash), write);
+    return hash;
+  }
 };
 
 // Identifies a window across all runs of a scenario.

@@ -201,7 +201,7 @@ std::optional<uint32_t> Goals::OfText(absl::string_view kind, absl::string_view 
 }
 
 std::optional<uint32_t> Goals::OfName(absl::string_view name) const {
-  const auto found = numbers_.find(std::string(name));
+  const auto found = numbers_.find(name);
   if (found == numbers_.end()) return std::nullopt;
   return found->second;
 }

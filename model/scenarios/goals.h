@@ -5,11 +5,11 @@
 #define MODEL_SCENARIOS_GOALS_H_
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "model/checks/verdict.h"
 #include "sim/actors.h"
@@ -68,7 +68,7 @@ class Goals {
 
  private:
   std::vector<std::string> names_;
-  std::map<std::string, uint32_t> numbers_;
+  absl::flat_hash_map<std::string, uint32_t> numbers_;  // Never iterated.
   std::vector<uint32_t> asked_;
   bool watches_writes_ = false;
 };

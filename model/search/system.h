@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/key.h"
 #include "engine/run.h"
@@ -61,7 +62,7 @@ struct UnknownOutcome {
 struct Observations {
   // Write boundaries, indexed by the tag of their crash points.
   std::vector<Boundary> boundaries;
-  std::map<Boundary, uint32_t> boundary_numbers;
+  absl::flat_hash_map<Boundary, uint32_t> boundary_numbers;  // Never iterated.
   // Indexed by node.
   std::vector<Probe> probes;
   // The distinct conclusions of all probes.

@@ -159,6 +159,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   PassRunner setup_runner(parts->server, current, parts->timing, parts->digest);
   if (options.memo) {
     setup_runner.UseMemo(parts->caches->setup_passes);
+    parts->caches->passes.BeginScenario();
     parts->runner.UseMemo(parts->caches->passes);
     parts->varied.UseMemo(parts->caches->passes);
   }

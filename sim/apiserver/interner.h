@@ -74,6 +74,8 @@ struct StoredObject {
 
 using Handle = const StoredObject*;
 
+struct Walked;
+
 class Interner {
  public:
   // Returns a content hash that is the same for all retries of the object's claim, or nullopt if
@@ -91,6 +93,9 @@ class Interner {
   // modified afterwards.
   Handle Intern(lifecycle::api::Kind kind, lifecycle::api::MessagePtr message);
 
+  // Like Intern(), but faster for a message that shares parts with `base` (path_copy.h).
+  Handle InternVersionOf(Handle base, lifecycle::api::MessagePtr message);
+
   // Returns the result of applying the patch `request` to `base` (see PatchedObject). Memoized.
   Handle Patched(Handle base, const lifecycle::api::Request& request);
 
@@ -105,6 +110,8 @@ class Interner {
   size_t size() const;
 
  private:
+  Handle Add(lifecycle::api::Kind kind, lifecycle::api::MessagePtr message, const Walked& walked);
+
   struct State;
   std::unique_ptr<State> state_;
 };

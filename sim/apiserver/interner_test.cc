@@ -35,6 +35,24 @@ TEST(InternerTest, OneValueIsOneHandle) {
   EXPECT_EQ(first->As<api::PtahSchema>().status().phase(), "Pending");
 }
 
+TEST(InternerTest, AVersionWithSharedPartsIsHashedLikeAPlainCopy) {
+  Interner interner;
+  api::PtahSchema schema = SchemaWithPhase("Pending");
+  schema.mutable_metadata()->set_creation_timestamp_ms(7);
+  schema.mutable_metadata()->set_uid("uid-of-the-schema");
+  Handle version = Intern(interner, schema);
+  for (const char* phase : {"Planning", "Applying"}) {  // The second finds the parts in the cache.
+    schema.mutable_status()->set_phase(phase);
+    api::Request patch;
+    patch.subresource = api::Subresource::kStatus;
+    patch.body = std::make_shared<api::PtahSchema>(schema);
+    patch.changed = api::Diff(*version->message, schema);
+    version = interner.Patched(version, patch);
+    EXPECT_EQ(Intern(interner, schema), version);
+    EXPECT_EQ(version->mentions, MentionsOf(schema));
+  }
+}
+
 TEST(InternerTest, TimestampsAffectHandleButNotContentHash) {
   Interner interner;
   api::PtahSchema schema = SchemaWithPhase("Pending");

@@ -9,8 +9,10 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/hash.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/patch.h"
@@ -27,6 +29,20 @@ struct Walked {
 
 // Traverses `object`. Aborts unless it is a top-level API object.
 Walked Walk(const google::protobuf::Message& object);
+
+// The recent traversals of top-level parts, such as a spec, by their addresses.
+struct WalkedPart {
+  base::Hasher values;
+  std::vector<TimeValue> times;
+  std::vector<uint64_t> words;
+};
+using WalkedParts =
+    absl::flat_hash_map<const google::protobuf::Message*, std::unique_ptr<WalkedPart>>;
+
+// Returns Walk(object), with `parts` as a cache for what it shares with `base`. That must be
+// immutable, and must live as long as `parts` is used.
+Walked Walk(const google::protobuf::Message& object, const google::protobuf::Message& base,
+            WalkedParts& parts);
 
 // Remembers Walk() of immutable objects, and keeps them alive.
 class WalkCache {

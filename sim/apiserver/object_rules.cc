@@ -16,6 +16,7 @@
 #include "lifecycle/api/patch.h"
 #include "sim/apiserver/defaults.h"
 #include "sim/apiserver/interner.h"
+#include "sim/apiserver/path_copy.h"
 
 namespace sim {
 namespace {
@@ -124,30 +125,31 @@ api::MessagePtr CreatedObject(api::Kind kind, const Message& body, const std::st
   return object;
 }
 
-api::MessagePtr UpdatedObject(const Message& base, const Message& body,
+api::MessagePtr UpdatedObject(const api::MessagePtr& base, const Message& body,
                               api::Subresource subresource) {
   if (subresource == api::Subresource::kStatus) {
-    std::unique_ptr<Message> next = Copy(base);
+    const std::shared_ptr<Message> next = PathCopy(base, {{{StatusField(*base)}, {}}});
     TakeStatus(body, next.get());
     return next;
   }
   std::unique_ptr<Message> next = Copy(body);
-  if (api::HasStatusSubresource(*api::KindOfMessage(base))) TakeStatus(base, next.get());
-  TakeServerMetadata(api::MetaOf(base), api::MutableMetaOf(next.get()));
-  PrepareUpdate(base, next.get());
+  if (api::HasStatusSubresource(*api::KindOfMessage(*base))) TakeStatus(*base, next.get());
+  TakeServerMetadata(api::MetaOf(*base), api::MutableMetaOf(next.get()));
+  PrepareUpdate(*base, next.get());
   return next;
 }
 
-api::MessagePtr PatchedObject(const Message& base, const api::Request& request) {
+api::MessagePtr PatchedObject(const api::MessagePtr& base, const api::Request& request) {
   const bool to_status = request.subresource == api::Subresource::kStatus;
-  const bool has_status = api::HasStatusSubresource(*api::KindOfMessage(base));
+  const bool has_status = api::HasStatusSubresource(*api::KindOfMessage(*base));
   std::vector<api::FieldPath> paths;
   for (const api::FieldPath& path : request.changed) {
     if (ClientMayPatch(path, to_status, has_status)) paths.push_back(path);
   }
-  std::unique_ptr<Message> next = Copy(base);
+  // The defaults may change any part.
+  const std::shared_ptr<Message> next = to_status ? PathCopy(base, paths) : Copy(*base);
   api::ApplyPatch(paths, *request.body, next.get());
-  if (!to_status) PrepareUpdate(base, next.get());
+  if (!to_status) PrepareUpdate(*base, next.get());
   return next;
 }
 

@@ -28,13 +28,13 @@ lifecycle::api::MessagePtr CreatedObject(lifecycle::api::Kind kind,
 
 // Returns `base` with the given subresource replaced from `body`. Server-owned metadata is
 // preserved.
-lifecycle::api::MessagePtr UpdatedObject(const google::protobuf::Message& base,
+lifecycle::api::MessagePtr UpdatedObject(const lifecycle::api::MessagePtr& base,
                                          const google::protobuf::Message& body,
                                          lifecycle::api::Subresource subresource);
 
 // Returns `base` with the patch applied, ignoring server-owned fields and fields outside the
 // request's subresource. A spec change increments the generation.
-lifecycle::api::MessagePtr PatchedObject(const google::protobuf::Message& base,
+lifecycle::api::MessagePtr PatchedObject(const lifecycle::api::MessagePtr& base,
                                          const lifecycle::api::Request& request);
 
 // Returns `base` with deletionTimestamp and the grace period set. As in kube-apiserver, this

@@ -312,8 +312,8 @@ struct Truth {
   AssumptionSet assumptions;  // Constant within a scenario.
   // "RESOURCE_UID ARTIFACT_DIGEST POLICY_DIGEST" for each artifact of a resource and each policy
   // under which that artifact passed its latest verification, sorted.
-  std::vector<std::string> verified_under;
-  std::vector<PlannedSpec> planned;          // Ordered by resource UID.
+  Cow<std::vector<std::string>> verified_under;
+  Cow<std::vector<PlannedSpec>> planned;     // Ordered by resource UID.
   std::vector<ObservedSpec> observed_specs;  // Ordered by resource UID.
   Cow<std::set<FoundRelease>> found_releases;
   Cow<Registry> registry;
@@ -321,7 +321,7 @@ struct Truth {
   Cow<std::optional<UnseenSql>> unseen;      // Set only with `lasting_failure`.
   std::vector<std::string> deleted_secrets;  // By name, in every namespace.
   // Spec authors, sorted. Fields not covered here were written by kPersonUser.
-  std::vector<PartAuthor> authors;
+  Cow<std::vector<PartAuthor>> authors;
   // A user tried to write a manager-owned status, or succeeded (only-manager-writes-status).
   bool status_tampering_tried = false;
   bool status_tampered = false;

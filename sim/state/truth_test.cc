@@ -433,17 +433,17 @@ TEST_F(TruthTest, RecordsTheSpecWhenAPlanIsFirstReferenced) {
   const base::Hash128 desired_spec = DesiredSpecOf(migration_.spec());
   const std::vector<PlannedSpec> planned = {
       {migration_.metadata().uid(), "first", desired_spec, ""}};
-  EXPECT_EQ(store_.world.truth.planned, planned);
+  EXPECT_EQ(*store_.world.truth.planned, planned);
   migration_.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(7);
   migration_ = store_.Patch(migration_);
-  EXPECT_EQ(store_.world.truth.planned, planned);
+  EXPECT_EQ(*store_.world.truth.planned, planned);
   EXPECT_NE(DesiredSpecOf(migration_.spec()), desired_spec);
   migration_.mutable_status()->mutable_plan()->set_uid("second");
   Save();
-  EXPECT_EQ(store_.world.truth.planned.at(0).desired_spec, DesiredSpecOf(migration_.spec()));
+  EXPECT_EQ(store_.world.truth.planned->at(0).desired_spec, DesiredSpecOf(migration_.spec()));
   migration_.mutable_status()->clear_plan();
   Save();
-  EXPECT_TRUE(store_.world.truth.planned.empty());
+  EXPECT_TRUE(store_.world.truth.planned->empty());
 }
 
 TEST_F(TruthTest, DesiredSpecIgnoresSchedulingAndPodSettings) {
