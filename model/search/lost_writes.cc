@@ -1,6 +1,7 @@
 #include "model/search/lost_writes.h"
 
 #include <cstdlib>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -112,18 +113,14 @@ struct FactDifference {
 };
 
 // Returns the differences, the plainest first: a missing object comes before its fields.
-std::vector<FactDifference> DifferencesOf(
-    const std::set<StoredFact>& facts, const std::vector<const std::set<StoredFact>*>& references) {
+std::vector<FactDifference> DifferencesOf(const std::set<StoredFact>& facts,
+                                          const std::set<StoredFact>& reference) {
+  std::vector<StoredFact> missing, extra;
+  absl::c_set_difference(reference, facts, std::back_inserter(missing));
+  absl::c_set_difference(facts, reference, std::back_inserter(extra));
   std::vector<FactDifference> differences;
-  for (const StoredFact& fact : *references.front()) {
-    const auto has_it = [&](const auto* reference) { return reference->contains(fact); };
-    if (!facts.contains(fact) && absl::c_all_of(references, has_it))
-      differences.push_back({fact, /*is_missing=*/true});
-  }
-  for (const StoredFact& fact : facts) {
-    const auto has_it = [&](const auto* reference) { return reference->contains(fact); };
-    if (absl::c_none_of(references, has_it)) differences.push_back({fact, /*is_missing=*/false});
-  }
+  for (StoredFact& fact : missing) differences.push_back({std::move(fact), /*is_missing=*/true});
+  for (StoredFact& fact : extra) differences.push_back({std::move(fact), /*is_missing=*/false});
   absl::c_stable_sort(differences,
                       [](const auto& a, const auto& b) { return a.fact.kind < b.fact.kind; });
   return differences;
@@ -176,6 +173,7 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
 // announces a loss in that.
 bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
   const bool may_have_failed = faulted.trace.faulted || !faulted.end.truth.rejections.empty();
+  if (faulted.trace.warnings.empty()) return false;
   if (!may_have_failed || !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
     return false;
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
@@ -534,7 +532,7 @@ EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted
   // Other steps may come before the pass, unless the reference needs its failed request.
   const sim::World& start =
       trial.reference.record.trace.faulted ? trial.reference.next : trial.start;
-  std::vector<const std::set<StoredFact>*> references;
+  std::set<base::Hash128> references;  // Most orders end alike.
   std::vector<FactDifference> differences;
   for (uint64_t at = 0; at <= kFirstYieldingOrder; ++at) {
     const uint64_t order = at < kFirstYieldingOrder ? at : at + record.trace.id.work;
@@ -542,8 +540,14 @@ EndComparison LostWrites::CompareRests(const Trial& trial, const Course& faulted
     const Course reference = RestLike(refreshed, {AfterARefresh(rest)});
     if (reference.end == nullptr) continue;
     if (reference.end->digest_of_facts == refreshed.end->digest_of_facts) return {kSame};
-    references.push_back(&reference.end->facts);
-    differences = DifferencesOf(refreshed.end->facts, references);
+    if (!references.insert(reference.end->digest_of_facts).second) continue;
+    if (references.size() == 1) {
+      differences = DifferencesOf(refreshed.end->facts, reference.end->facts);
+    } else {
+      std::erase_if(differences, [&](const FactDifference& one) {
+        return reference.end->facts.contains(one.fact) != one.is_missing;
+      });
+    }
     if (differences.empty()) return {kSame};
   }
   const auto is_announced = [&](const FactDifference& one) {
