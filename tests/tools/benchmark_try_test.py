@@ -6,7 +6,10 @@ import subprocess
 import sys
 import tempfile
 
+import pytest
+
 import benchmark_try
+from support import TREE
 from support.programs import running
 
 # The Nth call takes its exit code and number of bugs from the Nth CODE:BUGS argument.
@@ -95,3 +98,11 @@ def test_memory_includes_descendants():
                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
         shell.stdout.readline()
         assert benchmark_try.tree_memory_kib(shell.pid) // 1024 in range(64, 96)
+
+
+@pytest.mark.usefixtures("shared_sandbox")
+def test_a_real_campaign_ends_as_its_row_expects(stopgap_program, try_program, monkeypatch):
+    monkeypatch.setenv("STOPGAP_ROOT", str(TREE))
+    monkeypatch.setenv("STOPGAP_TRY", try_program)
+    run = rows("--only=try, *", "--size=small", "--warmup=0", stopgap_program)
+    assert run.returncode == 0, run.stderr
