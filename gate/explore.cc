@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <iterator>
 #include <map>
@@ -91,6 +92,7 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, Position pos
   };
   options.caches = crew.caches;
   model::TableObservations observations;
+  const std::clock_t began = std::clock();
   const absl::StatusOr<model::CheckResult> result =
       request.observe_table ? model::CheckAndObserve(scenario, options, observations)
                             : model::Check(scenario, options);
@@ -100,7 +102,7 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, Position pos
   if (result.ok()) {
     for (const model::Violation& violation : result->violations)
       options.on_violation(violation.property);
-    report.set_work(SizeOf(*result));
+    report.set_work(1 + ((std::clock() - began) * 1000 / CLOCKS_PER_SEC));
   }
   report.set_table_observations(observations.SerializeAsString());
   return report.SerializeAsString();

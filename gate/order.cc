@@ -42,14 +42,10 @@ std::vector<std::optional<uint64_t>> SizesOf(const std::vector<model::LoadedScen
 
 std::string OrderPath() { return absl::StrCat(base::Root(), "/scenarios/order.txt"); }
 
-uint64_t SizeOf(const model::CheckResult& result) {
-  return result.statistics.passes + result.steps_of_cut_runs;
-}
-
 std::vector<size_t> BytesOf(const std::vector<std::string>& names) {
-  constexpr size_t kBytesPerPass = 6000;
+  constexpr size_t kBytesPerMs = 25'000;
   std::vector<size_t> bytes;
-  for (const auto& size : SizesOf(names)) bytes.push_back(size.value_or(0) * kBytesPerPass);
+  for (const auto& size : SizesOf(names)) bytes.push_back(size.value_or(0) * kBytesPerMs);
   return bytes;
 }
 
@@ -76,10 +72,10 @@ std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
 }
 
 std::vector<size_t> BySimilarity(const std::vector<model::LoadedScenario>& scenarios) {
-  constexpr uint64_t kLarge = 20'000;  // A few seconds.
+  constexpr uint64_t kLargeMs = 4000;
   const std::vector<std::optional<uint64_t>> sizes = SizesOf(scenarios);
   std::vector<size_t> order = BySize(scenarios, SizeOrder::kLargestFirst);
-  const auto is_small = [&](size_t at) { return sizes[at].value_or(kLarge) < kLarge; };
+  const auto is_small = [&](size_t at) { return sizes[at].value_or(kLargeMs) < kLargeMs; };
   const auto beginning = [&](size_t at) {
     const model::Scenario& one = *scenarios[at].scenario;
     return std::tuple(one.family(), one.policy(), one.statements(), one.from_start(),

@@ -1,5 +1,6 @@
-// The order in which the gate explores its scenarios, and their division among shards. The sizes
-// are measured and checked in, so that all runs agree on both.
+// The order in which the gate explores its scenarios, and their division among shards. A
+// scenario's size is its CPU time in milliseconds. The sizes are checked in, so that all runs agree
+// on both.
 //
 // Neither changes a verdict, so the file need not be up to date.
 
@@ -12,7 +13,6 @@
 #include <vector>
 
 #include "model/scenarios/scenario.h"
-#include "model/search/explore.h"
 #include "reports/report.pb.h"
 
 namespace gate {
@@ -20,14 +20,11 @@ namespace gate {
 // Returns the path of scenarios/order.txt.
 std::string OrderPath();
 
-// Returns the size of a scenario: an estimate of its CPU time from its counts, in passes.
-uint64_t SizeOf(const model::CheckResult& result);
-
 // Returns an estimate of the memory that each scenario adds to its worker, or 0 if it is unlisted.
 std::vector<size_t> BytesOf(const std::vector<std::string>& names);
 
 // The size of the durable-write table's check, which the last shard of a full gate makes.
-inline constexpr uint64_t kSizeOfTheTable = 120'000;
+inline constexpr uint64_t kSizeOfTheTable = 24'000;
 
 // Returns the contents for that file: a line "NAME SIZE" for each scenario of `report`, by name.
 std::string OrderText(const reports::GateReport& report);

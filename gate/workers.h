@@ -14,7 +14,7 @@
 namespace gate {
 
 // A worker keeps its caches for its next task until it has used this much memory.
-inline constexpr size_t kWorkerBytes = size_t{600} << 20;
+inline constexpr size_t kWorkerBytes = size_t{580} << 20;
 
 // Returns the number of workers without --parallel: one for each core that this process may use,
 // within its memory limit.

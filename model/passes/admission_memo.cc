@@ -13,7 +13,7 @@ namespace {
 namespace api = lifecycle::api;
 
 // To bound memory, all responses are forgotten after this many.
-constexpr uint64_t kRememberedMax = 16'384;
+constexpr uint64_t kRememberedMax = 12'000;
 
 bool Same(const api::AnyStored& a, const api::AnyStored& b) {
   return a.object == b.object && a.version == b.version;

@@ -28,7 +28,7 @@ constexpr uint64_t kSampleEvery = 64;
 // To bound memory, the trees are discarded when they hold this many edges, or when one scenario
 // has added this many distinct calls. Most are writes, each with an object of several kilobytes.
 constexpr size_t kEdgesMax = 1'000'000;
-constexpr size_t kCallsMax = 18'000;
+constexpr size_t kCallsMax = 15'000;
 
 // The hashes in this file depend on addresses, so they are never part of a key or an output.
 struct HashOfResponse {

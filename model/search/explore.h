@@ -55,7 +55,6 @@ struct CheckResult {
   engine::Statistics statistics;
   uint64_t merge_checks = 0;       // Merged states verified.
   uint64_t ends_not_compared = 0;  // See EndComparison::Kind::kNotComparable.
-  uint64_t steps_of_cut_runs = 0;  // See cut_runs.h. `statistics` does not count them.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;  // By Property.
