@@ -237,8 +237,14 @@ QuietSteps LostWrites::QuietStepsIn(const sim::World& state) {
 
 OperatorSystem::Step LostWrites::OneOf(const std::vector<OperatorSystem::Step>& steps,
                                        const sim::World& state, uint64_t order) {
+  // Two releases that both lead undo each other's binding, so a fixed order might never get on.
+  const auto retires = absl::c_find_if(steps, [](const OperatorSystem::Step& step) {
+    return !step.pass && step.world->Is(sim::Act::kRetire);
+  });
+  const bool is_random = order > 0 && order <= kRandomOrders;
+  if (!is_random && retires != steps.end()) return *retires;
   if (order == 0) return steps.front();
-  if (order <= kRandomOrders) return base::Random(system_.Key(state).lo + order).OneOf(steps);
+  if (is_random) return base::Random(system_.Key(state).lo + order).OneOf(steps);
   const auto other = absl::c_find_if(steps, [&](const OperatorSystem::Step& step) {
     return !step.pass || step.id.work != order - kFirstYieldingOrder;
   });

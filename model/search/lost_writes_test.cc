@@ -347,6 +347,15 @@ TEST(NewWriteTest, AScheduleWhoseFailedRequestWasRenumberedStillFails) {
   EXPECT_FALSE(replayed.substitution->was_gone);
 }
 
+TEST(RolloutTest, RunsWithTwoLeadersAreComparedToo) {
+  const LoadedScenario rollout = ScenarioFromLines("rollout", {R"(
+      family: SCHEMA policy: "Always" statements: 1 faults_max: 1 person { what: "roll-out" })"})
+                                     .value();
+  const CheckResult result = Check(rollout, {}).value();
+  const auto property = static_cast<size_t>(PropertyNamed(kStopLosesNoWrite));
+  EXPECT_LT(10 * result.ends_not_compared, result.properties[property].premises);
+}
+
 TEST(NewWriteTest, AWriteThatOverwritesARecordIsAViolation) {
   ExpectViolation(
       CheckFeature(Feature::kOverwritesLastRun),
