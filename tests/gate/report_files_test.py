@@ -180,6 +180,15 @@ class TestPage:
         chromium.find_element("css selector", "#checks summary").click()
         assert "had already been applied" in chromium.find_element("id", "checks").text
 
+    def test_a_phone_shows_all_guarantees(self, gate, chromium):
+        gate.report(0, "gate schema-always --faults-max 1 --html r.html")
+        browser.page_width(chromium, 390)
+        chromium.get(f"file://{gate.directory}/r.html")
+        assert chromium.execute_script("""
+            const table = document.querySelector('#guarantees .scroll');
+            return table.scrollHeight <= table.clientHeight""")
+        browser.page_width(chromium, 1400)
+
     def test_a_link_and_a_key_bring_the_step_into_view(self, gate, chromium):
         def is_in_view():
             return chromium.execute_script("""
@@ -280,6 +289,3 @@ class TestPage:
     def test_fits_a_phone(self, page):
         for width in (360, 1400):
             assert browser.page_width(page, width) <= width
-            assert page.execute_script("""
-                const table = document.querySelector('#guarantees .scroll');
-                return table.scrollHeight <= table.clientHeight""")
