@@ -30,7 +30,7 @@ constexpr uint64_t kSampleEvery = 64;
 constexpr size_t kEdgesMax = 1'000'000;
 constexpr size_t kCallsMax = 15'000;
 
-// The hashes in this file depend on addresses, so they are never part of a key or an output.
+// HashOfResponse and HashOfCall depend on addresses, so they are never part of a key or an output.
 struct HashOfResponse {
   size_t operator()(const api::Response& response) const {
     const auto& [status, stored, list, bytes, time_ms] = response;
