@@ -206,6 +206,15 @@ class TestPage:
         assert is_in_view()
         browser.page_width(chromium, 1400)
 
+    def test_a_phone_shows_each_step_with_its_panes(self, gate, chromium):
+        gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
+        browser.page_width(chromium, 390)
+        chromium.get(f"file://{gate.directory}/r.html#cause-1/step-0")
+        for key in [browser.ARROW_DOWN] * 10 + [browser.ARROW_UP] * 10:
+            self.press(chromium, key)
+            assert browser.shows_step_with_panes(chromium), self.address(chromium)
+        browser.page_width(chromium, 1400)
+
     def test_a_step_and_its_crash_points_use_the_same_words(self, gate, chromium):
         gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")

@@ -44,3 +44,12 @@ def load_cpu_seconds(browser):
 def matrix_cell(browser, write, fault):
     """Returns the button in a cell of the matrix."""
     return browser.find_element("css selector", f'#matrix [aria-label^="{write}, {fault}:"]')
+
+
+def shows_step_with_panes(browser):
+    """Returns whether the selected step and the heading of its first pane are both in sight."""
+    return browser.execute_script("""
+        return ['[aria-selected=true]', '.panes h3'].every(selector => {
+          const element = document.querySelector(selector), box = element.getBoundingClientRect();
+          return element.contains(document.elementFromPoint(box.left + 9, box.bottom - 9));
+        })""")

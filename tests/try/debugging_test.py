@@ -117,6 +117,15 @@ def test_the_matrix_keeps_its_names_and_counts_the_hidden_columns(page):
     browser.page_width(page, 1400)
 
 
+def test_a_phone_shows_each_row_with_its_panes(page, campaign):
+    browser.page_width(page, 390)
+    page.execute_script("choose('cause-1', 0)")
+    for _ in campaign.bug["comparison"]["rows"]:
+        assert browser.shows_step_with_panes(page), page.current_url
+        page.switch_to.active_element.send_keys(browser.ARROW_DOWN)
+    browser.page_width(page, 1400)
+
+
 def test_the_matrix_begins_with_the_faults_that_fail(page):
     page.execute_script("""
         data.matrix.faults.sort((a, b) => (b === 'lost-request') - (a === 'lost-request'));
