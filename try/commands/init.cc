@@ -21,6 +21,7 @@
 #include "base/status_macros.h"
 #include "reports/render/colour.h"
 #include "reports/result.h"
+#include "try/commands/build.h"
 #include "try/commands/question.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
@@ -397,11 +398,7 @@ absl::StatusOr<ProjectFile> FileOf(const Program& program, const Survey& survey,
 }
 
 // Returns whether the program is ready to run.
-bool Build(const Program& program) {
-  if (program.build.empty()) return true;
-  base::Warn("building: " + program.build);
-  return config::RunShell(program.build);
-}
+bool Build(const Program& program) { return program.build.empty() || RunBuild(program.build); }
 
 Survey NextSurvey(config::Surveyor& surveyor) {
   Survey survey = surveyor.Next();

@@ -14,6 +14,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/result.h"
+#include "try/commands/build.h"
 #include "try/config/document.h"
 #include "try/config/edit.h"
 #include "try/faults/selection.h"
@@ -81,10 +82,8 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
     return file.Error("", "no controller is named; add `processes: [{command: [bin/manager]}]`");
   }
   RETURN_IF_ERROR(CheckFaultNames(file, options.flags));
-  if (file.campaign.has_build()) {
-    base::Warn("building: " + file.campaign.build());
-    if (!config::RunShell(file.campaign.build())) return file.Error("build", "the command failed");
-  }
+  if (file.campaign.has_build() && !RunBuild(file.campaign.build()))
+    return file.Error("build", "the command failed");
   RETURN_IF_ERROR(file.CheckPaths());
   for (const std::string& path : config::PathsIn(options.flags)) {
     if (std::error_code error; !std::filesystem::exists(path, error))

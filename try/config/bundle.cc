@@ -103,12 +103,6 @@ absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::str
 
 }  // namespace
 
-bool RunShell(const std::string& command) {
-  const absl::StatusOr<pid_t> pid =
-      base::Spawn({"sh", "-c", command}, {.stdout_fd = STDERR_FILENO, .stderr_file = ""});
-  return pid.ok() && base::Wait(*pid).code == 0;
-}
-
 absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directory) {
   const Install& install = file.campaign.install();
   const char* helm_key = install.has_release()       ? "release"

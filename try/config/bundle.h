@@ -11,9 +11,6 @@
 
 namespace try_::config {
 
-// Runs a shell command with its output on standard error, and returns whether it succeeded.
-bool RunShell(const std::string& command);
-
 struct Bundle {
   std::vector<std::string> paths;  // Files or directories.
   std::string title;               // If set, replaces the files' names in messages.
