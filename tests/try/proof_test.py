@@ -65,6 +65,14 @@ def project(try_program, directory):
     return Project(try_program, directory)
 
 
+def test_a_replay_shows_the_end_of_the_log_only_for_a_run_that_is_stuck(project):
+    for controller, is_stuck in (("two_exceptions first", True), ("greets", False)):
+        command = f"echo started; exec {table.PYTHON} proof_controllers.py {controller}"
+        project.configure(processes=[{"command": ["sh", "-c", command]}])
+        bug, = project.bugs(1)
+        assert ("\n     | " in project.stopgap(1, "replay", bug["schedule_file"])) == is_stuck
+
+
 class TestAccept:
     def assert_hides_only_itself(self, project, accepted, other):
         project.use(accepted)

@@ -27,7 +27,8 @@ namespace {
 void PrintDetails(const SearchView& search, const Output& output, const History& history,
                   const reports::Result& result) {
   reports::Print(absl::StrCat("== Workload ", result.workload(), "\n"));
-  output.PrintHistory({.history = history, .differences = {}});
+  const RunResult run = {.history = history, .differences = {}};
+  output.PrintHistory(run, LastOutput(run));
   std::string text;
   for (const std::string& line : reports::NoticesOf(result)) absl::StrAppend(&text, line, "\n");
   const protocol::Observations& observed = search.reference.run->observations;

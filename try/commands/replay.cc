@@ -148,7 +148,11 @@ class ReplayCommand {
   absl::StatusOr<int> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
                              Trial& trial) {
     if (shown && options_.shows_log) trial.output.PrintLog(*shown);
-    if (shown) trial.output.PrintHistory(*shown);
+    if (shown) {
+      // The end of the log explains only a run that is stuck. A finding quotes the logged error.
+      const bool is_stuck = shown->history.back().record->end != RunRecord::End::kConverged;
+      trial.output.PrintHistory(*shown, is_stuck ? LastOutput(*shown) : std::vector<std::string>());
+    }
     const bool may_save = !regression_file_.empty() && !regression_.triggers().empty();
     bool has_diverged = false;
     for (Result& result : results) {

@@ -104,13 +104,12 @@ void Output::WarnOfFailedCalls(const Reference& reference) const {
 
 void Output::Print(const std::string& text) const { reports::Print(Redactor().Redact(text)); }
 
-void Output::PrintHistory(const RunResult& run) const {
+void Output::PrintHistory(const RunResult& run, const std::vector<std::string>& output) const {
   engine::Timeline timeline = TimelineOf(run, session_.snapshots());
   const Environment redactor = Redactor();
   redactor.RedactFields(timeline);
   reports::Print(reports::TimelineText(timeline));
-  for (const std::string& line : LastOutput(run))
-    reports::Print("     | " + redactor.Redact(line) + "\n");
+  for (const std::string& line : output) reports::Print("     | " + redactor.Redact(line) + "\n");
   std::puts("");
 }
 

@@ -43,8 +43,9 @@ class Output {
   // These print to standard output.
 
   void Print(const std::string& text) const;
-  void PrintHistory(const RunResult& run) const;  // Its timeline and its last output.
-  void PrintLog(const RunResult& run) const;      // The controller's whole output.
+  // Prints its timeline, and then the `output` of the controller.
+  void PrintHistory(const RunResult& run, const std::vector<std::string>& output) const;
+  void PrintLog(const RunResult& run) const;  // The controller's whole output.
 
   // These return the parts of reports and files.
 
