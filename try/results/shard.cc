@@ -1,6 +1,7 @@
 #include "try/results/shard.h"
 
 #include <filesystem>
+#include <limits>
 #include <set>
 #include <string>
 #include <tuple>
@@ -31,6 +32,8 @@ namespace {
 
 using reports::CauseReport;
 using Findings = google::protobuf::RepeatedPtrField<CauseReport>;
+
+constexpr uint32_t kAfterThePlan = std::numeric_limits<uint32_t>::max();
 
 // Returns the digest of a regular file, or else `word` itself.
 std::string FileDigestOr(const std::string& word) {
@@ -122,6 +125,8 @@ void AddRoots(const SearchView& search, const Cause& cause, const Environment& r
       reports::ShardFinding::Root& added = *finding.add_roots();
       added.set_id(RedactedIdOf(root, redactor));
       added.mutable_position()->Assign(run.position.begin(), run.position.end());
+      // Saved triggers run before the plan, but must not change the id of a finding.
+      if (run.saved_id && run.saved_id != added.id()) added.add_position(kAfterThePlan);
       added.set_is_link(root.is_link());
     }
   }

@@ -94,6 +94,33 @@ TEST_F(TryShardsTest, WorkloadsShareAFindingAndTheGravestComesFirst) {
   EXPECT_EQ(all.causes(1).title(), "Extra ConfigMap default/a");
 }
 
+TEST_F(TryShardsTest, ARegressionGivesAFindingNoIdButItsSavedOne) {
+  const base::TempDirectory directory({testing::TempDir()});
+  FakeSearch search(WithFake({"random-name"}, directory.name(), options_));
+  ASSERT_TRUE(search.Begin().ok());
+  search.Explore();
+  const SearchView view = search.view();
+  const RunResult& planned = view.exploration.results[view.exploration.causes.at(0).results[0]];
+  const auto id_of = [&](const std::vector<RunResult>& runs) {
+    Cause cause;
+    for (size_t at = 0; at < runs.size(); ++at) cause.results.push_back(at);
+    reports::CauseReport finding;
+    AddRoots({view.session, view.reference, {.results = runs}}, cause, Environment({}), finding);
+    Summarize(finding);
+    return finding.id();
+  };
+
+  RunResult saved = planned;
+  saved.position.clear();
+  saved.roots = {{.subject = planned.roots.begin()->subject, .path = "another"}};
+  const std::string other_id = id_of({saved});
+  ASSERT_NE(other_id, id_of({planned}));
+  saved.saved_id = id_of({planned});
+  EXPECT_EQ(id_of({saved, planned}), id_of({planned}));
+  saved.saved_id = other_id;
+  EXPECT_EQ(id_of({saved, planned}), other_id);
+}
+
 TEST_F(TryShardsTest, AFaultThatNeverFiresInAShardPreventsAPass) {
   EXPECT_EQ(MergeShards(RunShards("misses"))->verdict(), "undecided");
 }

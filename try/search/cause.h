@@ -4,6 +4,7 @@
 #ifndef TRY_SEARCH_CAUSE_H_
 #define TRY_SEARCH_CAUSE_H_
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ struct RunResult {
   // See QuestionAbout. If there is any, the differences would be errors if the user confirmed them.
   Texts questions = {};
   bool repeats_history = false;  // Whether it has further findings of an earlier result's history.
+  // Set if it follows a saved trigger instead of the plan: the id of that trigger's finding.
+  std::optional<std::string> saved_id = {};
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }

@@ -171,7 +171,8 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
       const auto harmful = absl::c_find_if(parts, [&](const RunResult& part) {
         return !part.differences.empty() && !LacksHarmOf(saved, part);
       });
-      const RunResult& result = harmful != parts.end() ? *harmful : parts[0];
+      RunResult result = harmful != parts.end() ? *harmful : parts[0];
+      result.saved_id = saved.finding_id;
       if (result.is_unconfirmed) return other_failure.value_or(result);
       if (!result.differences.empty() &&
           IsAtLeast(result.differences[0].severity, saved.severity)) {
