@@ -216,5 +216,14 @@ TEST(EarlierReleasesTest, AreAppliedAndLeaveTheNextOnePending) {
   EXPECT_EQ(database.last_changed_by, "") << "or no cluster restore is offered";
 }
 
+// With so short a window, the migration reads its history again every 15 s while it waits.
+TEST(EarlierReleasesTest, MayWaitForTheLeaseOfALostApply) {
+  const Began began = Begin(
+      "family: MIGRATION policy: 'Always' window_seconds: 30 files { version: 1 }\n"
+      "earlier_releases: 1 earlier_acts: ['delete-job', 'acknowledge']");
+  ASSERT_NE(began.bench, nullptr);
+  EXPECT_TRUE(began.world.truth.databases[0]->files[0].recorded);
+}
+
 }  // namespace
 }  // namespace model

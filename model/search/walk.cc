@@ -12,6 +12,7 @@
 #include "engine/retake.h"
 #include "lifecycle/api/names.h"
 #include "model/guarantees/observe.h"
+#include "model/scenarios/step_budget.h"
 
 namespace model {
 namespace {
@@ -19,8 +20,7 @@ namespace {
 // A recovery that takes more steps at one time is a hang. One round of readings takes about 30
 // steps per resource.
 constexpr int kStepsAtOnceMax = 3000;
-// So is one that takes more steps in all. While a resource waits out an Apply's window of an hour,
-// each neighbour that keeps failing takes about 3000 steps.
+// So is one that takes more steps in all, once no resource can still be waiting for a deadline.
 constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
@@ -167,7 +167,8 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
   IdleStates idle;
   int steps_at_once = 0;
   bool is_deadlock = false;
-  for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
+  StepBudget budget(state_, kRecoveryStepsMax);
+  while (budget.Spend(state_.now_ms) && ++steps_at_once <= kStepsAtOnceMax) {
     if (is_known_to_recover()) return false;
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (quiet.automatic.empty() && status_ == engine::StateStatus::kOpen) {

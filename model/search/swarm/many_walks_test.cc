@@ -1,9 +1,10 @@
-// Tests that need more than a hundred random walks.
+// Tests that need more than a hundred random walks, or a long one.
 
 #include <set>
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "engine/replay.h"
 #include "gtest/gtest.h"
 #include "model/search/swarm/swarm.h"
@@ -56,6 +57,29 @@ TEST(RunWalkTest, ManyWalksInjectAFaultWhileSqlIsRunning) {
     }
   }
   EXPECT_GE(struck, kWalks / 10);
+}
+
+TEST(RunWalkTest, ALongWaitBesideAFailingNeighbourIsNoHang) {
+  const LoadedScenario scenario =
+      ScenarioFromLines("walk",
+                        {"endless: true family: SCHEMA policy: 'Always' window_seconds: 10800",
+                         "others { family: SCHEMA namespace: 'other' }",
+                         "artifacts: LAST_STATEMENT_FAILS person { what: 'delete-job' }"})
+          .value();
+  const auto bench = Workbench::Make(scenario, OptionsOfWalks({})).value();
+  WalkCounts counts;
+  Walk walk(bench->system(), bench->initial(), counts);
+  const auto take = [&](const char* label) {
+    for (const OperatorSystem::Step& step : walk.Steps()) {
+      if (absl::StartsWith(bench->system().Label(walk.state(), step), label))
+        return walk.Take({step});
+    }
+    return false;
+  };
+  while (!take("delete-job job/ptah-apply-b")) ASSERT_TRUE(take("pass schema/b"));
+  walk.RunQuietPhase();
+  EXPECT_FALSE(walk.failure()) << walk.failure()->text;
+  EXPECT_GT(counts.steps, 15'000) << "the neighbour is not busy enough to test the budget";
 }
 
 }  // namespace
