@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -69,6 +70,15 @@ WalksReport WalksOf(const GateReport& report) {
 std::string HolesClause(const GateReport& report) {
   return absl::StrCat("the design has ", Plural(report.holes_size(), "known hole"),
                       " and no other violation");
+}
+
+// Returns what the verdict must add if the run has swapped two steps of the design.
+std::string ExchangeClause(const GateReport& report) {
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (absl::StartsWith(scenario.design(), "exchange "))
+      return absl::StrCat("; the design was altered by --", scenario.design());
+  }
+  return "";
 }
 
 // Returns the first words of the verdict.
@@ -637,7 +647,7 @@ std::string StoryText(const CauseReport& cause) {
 std::string VerdictText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
   std::string text;
-  absl::StrAppend(&text, GateVerdict(report),
+  absl::StrAppend(&text, GateVerdict(report), ExchangeClause(report),
                   result.has_shard() ? "; this is only one shard\n" : "\n",
                   GuaranteesText(report, options), ProblemsText(result, options),
                   AdmittedText(result, options), SearchedText(report), DroppedText(result));

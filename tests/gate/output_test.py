@@ -223,6 +223,7 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
     run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
     printed = run.stdout
     assert len(printed.splitlines()) <= 36, printed
+    assert "; the design was altered by --exchange mark,create\n" in printed
     announced = re.findall(r" violates (\S+)", run.stderr)
     assert "sql-runs-once" in announced
     assert len(set(announced)) == len(announced), run.stderr
