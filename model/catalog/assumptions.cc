@@ -82,9 +82,10 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The log of an Apply without a visible effect is lost. The schema waits for the "
                 "failure delay, applies again, and stops once it has recorded a success "
                 "(schema-no-effect-log-lost). A migration waits for an acknowledgment instead.",
-     .without = "A schema's statement runs a second time.",
-     .why = "Neither the manager nor a reading can tell such an Apply from one that never "
-            "started.",
+     .without = "The statement runs a second time: in a schema's next Apply, or in a restarted "
+                "container or a second Pod of the same Job.",
+     .why = "Neither the manager, a reading nor a second executor can tell such an Apply from one "
+            "that never started.",
      .mitigation = "Use the policy `OnApproval` for declarations that Ptah plans again after each "
                    "Apply, such as an index on `lower(varchar)`."},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,

@@ -152,6 +152,11 @@ constexpr Cause kBesideSecondPod = {
 constexpr Cause kSuccessUnrecorded = {
     "No status has recorded the success of the earlier Apply.",
     [](const Case& at) { return !(*at.step.before.truth.unseen)->has_recorded_success; }};
+constexpr Cause kSameJob = {"Kubernetes has started another executor for the Apply's only Job.",
+                            [](const Case& at) {
+                              return (*at.step.before.truth.unseen)->operation_id == at.facts.id &&
+                                     at.truth.created == sim::Count::kOne;
+                            }};
 constexpr Cause kSuccessErased = {
     "A restore has erased the status that recorded the earlier Apply.",
     [](const Case& at) { return (*at.step.before.truth.unseen)->status_erased; }};
@@ -364,6 +369,7 @@ constexpr Exemption kExemptions[] = {
     {kLeaseIsNotRemoved, "every-verdict-is-sound", "takeover", kLeaseRemoved},
 
     {kUnseenSqlIsRepeatable, "sql-runs-once", "not again", kSuccessUnrecorded},
+    {kUnseenSqlIsRepeatable, "sql-runs-once", "not again", kSameJob},
     {kJobRunsOnce, "sql-runs-once", "runs once", kSecondPod},
     {kJobRunsOnce, "one-executor-per-realm", "runs alone", kBesideSecondPod},
     {kSecretIsNotRepointed, "sql-is-authorized", "database", kRepointed},

@@ -133,6 +133,7 @@ TEST(ExemptionsTest, ARepeatedPodOrCreate) {
 TEST(ExemptionsTest, AnApplyWithoutEffectOrResult) {
   UsedExemptions used;
   used.Search("schema-no-effect-log-lost");
+  used.Replay("container-restarts-in-an-approved-repeat");
   used.ExpectAllOf(sim::Assumption::kUnseenSqlIsRepeatable);
 }
 
