@@ -134,6 +134,11 @@ TEST(ExemptionsTest, AnApplyWithoutEffectOrResult) {
   UsedExemptions used;
   used.Search("schema-no-effect-log-lost");
   used.Replay("container-restarts-in-an-approved-repeat");
+  used.Search(ScenarioFromLines("second-pod",
+                                {"family: SCHEMA statements: 1 operations: 2 faults_max: 1",
+                                 "lasting_failure: 'schema-apply-no-effect'",
+                                 "person { what: 'approve' times: 2 } world { second_pods: true }"})
+                  .value());
   used.ExpectAllOf(sim::Assumption::kUnseenSqlIsRepeatable);
 }
 
