@@ -49,10 +49,11 @@ struct Moment {
   bool is_deleted = false;     // The resource is being deleted, or is gone.
 };
 
-// Where an operation sends its SQL.
+// Where an operation is sending its SQL.
 struct Target {
   absl::string_view realm = {};  // Empty for a statement that has outlived its executor.
-  int32_t database = -1;         // -1 until it has connected.
+  // One for each running Pod, because two Pods of a Job can connect to different databases.
+  std::vector<int32_t> databases = {};
 };
 
 struct Executor {
@@ -116,7 +117,7 @@ struct Operation {
   bool strays = false;  // The step sends its first SQL to another database than its plan's.
   // After the step's SQL, the files that it has run are not the first files of its plan, in order.
   bool leaves_its_plan = false;
-  Target target = {};
+  Target target = {};  // Set only if `is.is_executing`.
   // Set only if `is.is_executing`. Includes a second Pod of its own on the same database, and each
   // statement of a killed executor that can still commit.
   std::vector<Executor> other_executors = {};

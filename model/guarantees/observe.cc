@@ -171,26 +171,33 @@ const std::string* RepeaterIn(const Transition& step) {
   return nullptr;
 }
 
-Target SqlTargetOf(const OperationTruth& operation) {
-  return {operation.coordination_digest, operation.database};
+Target SqlTargetOf(const sim::World& world, const OperationTruth& operation) {
+  Target target{.realm = operation.coordination_digest};
+  for (const sim::PodRun& run : world.runs) {
+    if (run.state == sim::RunState::kRunning && run.operation_id == operation.id)
+      target.databases.push_back(run.database);
+  }
+  return target;
+}
+
+bool ChangesDatabase(const Transition& step, const OperationTruth& operation, int32_t index) {
+  const sim::Database& database = *step.after.truth.databases[index];
+  return &database != &*step.before.truth.databases[index] &&
+         database.last_changed_by == operation.id;
 }
 
 std::vector<Executor> ExecutorsBeside(const sim::World& world, const OperationTruth& operation) {
   std::vector<Executor> others;
   for (const auto& [id, other] : world.truth.operations) {
     if (id != operation.id && IsExecuting(world, other))
-      others.push_back({other.id, SqlTargetOf(other)});
+      others.push_back({other.id, SqlTargetOf(world, other)});
   }
-  std::vector<int32_t> databases;  // Of its own running Pods.
-  for (const sim::PodRun& run : world.runs) {
-    if (run.state != sim::RunState::kRunning || run.operation_id != operation.id) continue;
-    if (absl::c_linear_search(databases, run.database))
-      others.push_back({operation.id, SqlTargetOf(operation)});
-    databases.push_back(run.database);
-  }
+  const Target own = SqlTargetOf(world, operation);
+  const auto is_shared = [&](int32_t at) { return absl::c_count(own.databases, at) > 1; };
+  if (absl::c_any_of(own.databases, is_shared)) others.push_back({operation.id, own});
   for (int32_t at = 0; at < std::ssize(world.truth.databases); ++at) {
     const std::optional<sim::Orphan>& orphan = world.truth.databases[at]->orphan;
-    if (orphan.has_value()) others.push_back({orphan->operation_id, {.database = at}});
+    if (orphan.has_value()) others.push_back({orphan->operation_id, {.databases = {at}}});
   }
   return others;
 }
@@ -362,16 +369,19 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
   Operation facts{.id = operation.id,
                   .actor = step.actor,
                   .was = MomentOf(step.before, earlier, old_owner),
-                  .is = MomentOf(step.after, operation, new_owner),
-                  .target = SqlTargetOf(operation)};
+                  .is = MomentOf(step.after, operation, new_owner)};
   if (facts.is.holds_lease) facts.lease = LeaseHeldBy(step.after, operation)->metadata().name();
-  if (facts.is.is_executing) facts.other_executors = ExecutorsBeside(step.after, operation);
+  if (facts.is.is_executing) {
+    facts.target = SqlTargetOf(step.after, operation);
+    facts.other_executors = ExecutorsBeside(step.after, operation);
+  }
   const std::string* repeater = RepeaterIn(step);
   facts.repeats_sql = repeater != nullptr && *repeater == operation.id;
   facts.sends_sql =
       facts.repeats_sql || (&earlier != &operation && earlier.effect != operation.effect);
   if (const std::optional<sim::UnseenSql>& unseen = *step.before.truth.unseen) {
-    facts.follows_unseen_sql = facts.sends_sql && operation.database == unseen->database &&
+    facts.follows_unseen_sql = facts.sends_sql &&
+                               ChangesDatabase(step, operation, unseen->database) &&
                                operation.resource == (*step.before.truth.lasting_failure)->resource;
     facts.is_asked_again = unseen->is_asked_again;
   }

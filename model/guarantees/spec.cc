@@ -255,7 +255,8 @@ bool AsksForAPerson(const Recovery& resource) {
 }  // namespace
 
 bool Overlap(const Target& one, const Target& other) {
-  return one.realm == other.realm || (one.database >= 0 && one.database == other.database);
+  return one.realm == other.realm ||
+         std::ranges::find_first_of(one.databases, other.databases) != one.databases.end();
 }
 
 bool NamesItsSender(const Approval& approval) { return approval.approver == approval.sender; }

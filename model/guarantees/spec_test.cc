@@ -93,10 +93,11 @@ TEST(SpecTest, ExecutorsShareNeitherRealmNorDatabase) {
   const auto together = [](Target one, Target other) {
     return Failures({.is = kRunning, .target = one, .other_executors = {{"other", other}}});
   };
-  EXPECT_EQ(together({"a", 0}, {"b", 1}), "");
-  EXPECT_EQ(together({"a", -1}, {"b", -1}), "");
-  EXPECT_EQ(together({"a", 0}, {"a", 1}), "one-executor-per-realm/runs alone");
-  EXPECT_EQ(together({"a", 0}, {"b", 0}), "one-executor-per-realm/runs alone");
+  EXPECT_EQ(together({"a", {0}}, {"b", {1}}), "");
+  EXPECT_EQ(together({"a", {}}, {"b", {}}), "");
+  EXPECT_EQ(together({"a", {0}}, {"a", {1}}), "one-executor-per-realm/runs alone");
+  EXPECT_EQ(together({"a", {0}}, {"b", {0}}), "one-executor-per-realm/runs alone");
+  EXPECT_EQ(together({"a", {1, 0}}, {"b", {0}}), "one-executor-per-realm/runs alone");
 }
 
 TEST(SpecTest, TheOperatorKeepsTheFinalizerOfARun) {
