@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -219,8 +220,11 @@ void MarkViolationsAfterRestart(OperatorSystem& system,
   for (int at = 0; at < timeline.steps_size(); ++at) {
     engine::TimelineStep& step = *timeline.mutable_steps(at);
     std::optional<std::vector<engine::NextPass>> passes;
-    for (engine::PropertyViolation& violation : *step.mutable_violations()) {
-      if (violation.event() >= 0 || !replayed.steps[at].state) continue;
+    // The step's own violations come first. Such a pass may repeat them, but they need no restart.
+    const size_t own = ViolationsOf(replayed.steps[at].findings, /*of_state=*/false).size();
+    for (engine::PropertyViolation& violation :
+         *step.mutable_violations() | std::views::drop(own)) {
+      if (!replayed.steps[at].state) continue;
       const auto [known, is_first] = is_after_restart.emplace(violation.property(), false);
       if (is_first) {
         if (!passes) passes = system.DescribeProbe(*replayed.steps[at].state);

@@ -218,6 +218,12 @@ def test_the_search_goes_on_from_an_invariant_to_the_harm(gate):
     assert "  first sign  " in printed
 
 
+def test_a_violation_by_an_executor_is_not_blamed_on_the_next_pass(gate):
+    printed = gate.report(1, "gate schema-second-pod --drop-assumption job-runs-once "
+                             "--stop-at one-executor-per-realm")
+    assert re.search(r"Pod 2 runs 1 SQL statement.*\n +VIOLATION  ", printed), printed
+
+
 def test_a_violation_tells_its_story_on_one_screen(gate):
     command = "gate schema-job-deleted --exchange mark,create"
     run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
