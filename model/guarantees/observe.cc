@@ -180,6 +180,7 @@ Target SqlTargetOf(const sim::World& world, const OperationTruth& operation) {
   return target;
 }
 
+// A step copies a database when it edits it, so one that it has left alone keeps its address.
 bool ChangesDatabase(const Transition& step, const OperationTruth& operation, int32_t index) {
   const sim::Database& database = *step.after.truth.databases[index];
   return &database != &*step.before.truth.databases[index] &&

@@ -13,7 +13,7 @@ namespace model {
 // long wait a hang. The budget therefore grows with the clock, for as long as such waits can last.
 class StepBudget {
  public:
-  // Allows `steps` steps from `start` on, besides those of the waits.
+  // Allows `steps` steps from `start` on, and more until the longest possible waits are over.
   StepBudget(const sim::World& start, int64_t steps);
 
   // Counts one step at the time `now_ms`. Returns false if the budget does not cover it.

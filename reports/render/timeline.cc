@@ -129,12 +129,10 @@ bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& violation) 
   const auto is_it = [&](const PropertyViolation& other) {
     return other.property() == violation.property() && other.text() == violation.text();
   };
-  return violation.event() < 0 &&
-         std::any_of(
-             timeline.next().begin(), timeline.next().end(),
-             [&](const NextPass& pass) {
-               return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
-             });
+  return violation.after_restart() &&
+         std::any_of(timeline.next().begin(), timeline.next().end(), [&](const NextPass& pass) {
+           return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
+         });
 }
 
 // Returns what a step other than a pass does, unless it is a fault, which is printed with its tag.

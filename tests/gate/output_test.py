@@ -222,6 +222,8 @@ def test_a_violation_by_an_executor_is_not_blamed_on_the_next_pass(gate):
     printed = gate.report(1, "gate schema-second-pod --drop-assumption job-runs-once "
                              "--stop-at one-executor-per-realm")
     assert re.search(r"Pod 2 runs 1 SQL statement.*\n +VIOLATION  ", printed), printed
+    table = gate.report(1, "replay schedules/latest/1.schedule").split("after a restart")[0]
+    assert "VIOLATION  " in table[table.index("Pod 2 runs"):], table
 
 
 def test_a_violation_tells_its_story_on_one_screen(gate):
