@@ -119,7 +119,7 @@ TEST(GateTest, StartsWithTheLastFailureWithoutChangingTheReport) {
   const auto [progress, report] = run({"migration-rival", "schema-always"});
   EXPECT_THAT(progress, testing::StartsWith("stopgap: schema-always violates "));
   EXPECT_THAT(report, testing::HasSubstr(
-                          "unreadable in 1 of 1 scenario; --fail-fast skipped 1 scenario\n"));
+                          "unreadable in 1 of 1 scenario; --fail-fast skipped 1 scenario; "));
   run({"migration-rival"});
   const auto [later_progress, later_report] = run({"migration-rival", "schema-always"});
   EXPECT_THAT(later_progress, testing::StartsWith("stopgap: migration-rival violates "));
