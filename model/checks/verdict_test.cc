@@ -622,6 +622,22 @@ TEST_F(UnresolvedVerdictTest, AReadingOfAnEarlierReleaseSettlesOnlyARunThatLeftN
   EXPECT_EQ(SettleByReading(), "settle by reading of op");
 }
 
+TEST_F(UnresolvedVerdictTest, AFileCountsOnTheDatabaseOfEachExecutor) {
+  world_.truth.databases.emplace_back(sim::Database(Database()));
+  LetHaveRun("op", {{.version = "2"}}, false);
+  Truth("op").database = 1;  // Its first executor was misrouted.
+  Reading("reading").reading->recorded = {"1"};
+  Database().files[1].committed = 1;
+  EXPECT_EQ(SettleByReading(), "settle by reading of op") << "it never opened the planned one";
+
+  Truth("op").executions = sim::Count::kMore;
+  EXPECT_EQ(SettleByReading(),
+            "settle by reading of op, but the run has changed, or can still change, a file that "
+            "the reading did not see applied");
+  Database().files[1].committed = 0;
+  EXPECT_EQ(SettleByReading(), "settle by reading of op");
+}
+
 TEST_F(UnresolvedVerdictTest, SettlingRequiresAReading) {
   Reading("reading").reading.reset();
   EXPECT_EQ(SettleByReading(), "settle by reading of op, but nothing was read");
