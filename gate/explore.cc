@@ -109,6 +109,8 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, Position pos
 }
 
 absl::Status NoneNamed(const std::string& glob, const std::vector<std::string>& all) {
+  if (std::error_code error; std::filesystem::is_regular_file(glob, error))
+    return base::UsageError(glob, ": the name of a scenario file must end in .textproto");
   const std::vector<std::string> nearest = base::NearestTo(glob, all);
   return absl::InvalidArgumentError(
       absl::StrCat("no scenario is named \"", glob, "\"; see scenarios/",

@@ -72,6 +72,16 @@ TEST(ScenariosTest, UnknownNameSuggestsSimilarOnes) {
             "schema-realm, schema-a, schema-b");
 }
 
+TEST(ScenariosTest, AFileWithAnotherExtensionIsToldSo) {
+  const TemporaryRoot tree("extension");
+  tree.Add("a", "family: SCHEMA\n");
+  const std::string file = testing::TempDir() + "/mine.txtpb";
+  ASSERT_TRUE(base::WriteFile(file, "family: SCHEMA\n").ok());
+  EXPECT_EQ(ScenariosNamed({file}).status().message(),
+            file + ": the name of a scenario file must end in .textproto");
+  EXPECT_TRUE(absl::StartsWith(ScenariosNamed({file + "2"}).status().message(), "no scenario is"));
+}
+
 TEST(ScenariosTest, EveryGlobMustMatch) {
   const TemporaryRoot tree("several");
   for (const char* name : {"a", "b", "c"}) tree.Add(name, "family: SCHEMA\n");

@@ -34,7 +34,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
        "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
-                               "Names or globs of scenarios in scenarios/ (default: all)");
+                               "Names or globs in scenarios/, or .textproto files (default: all)");
   AddParallel(command, options.explore.parallel);
   command.AddSwitch("--quiet", options.explore.quiet, "Do not print progress to standard error");
   command.AddText("--shard", "K/N", options.shard,
