@@ -4,14 +4,14 @@
 #include <cstdint>
 
 #include "lifecycle/api/timing.h"
-#include "model/catalog/objects.h"
+#include "sim/state/truth.h"
 #include "sim/state/world.h"
 
 namespace model {
 namespace {
 
-// A resource that fails after each retry delay takes up to four steps per second. A run that takes
-// more than this many is in a busy loop.
+// A faster run is in a busy loop. A resource that fails after each retry delay takes up to four
+// steps per second.
 constexpr int64_t kStepsPerSecondMax = 20;
 // By which a Job, a Pod's termination and a Lease together can outlast the window.
 constexpr int64_t kGraceMs = 300'000;
@@ -23,10 +23,7 @@ int64_t LongestWaitsMs(const sim::World& world) {
   for (const sim::Work& work : world.processes[0].work) {
     const sim::Entry* entry = work.Reconciles() ? world.Find(work.resource) : nullptr;
     if (entry == nullptr) continue;
-    const ResourceView view = ViewOf(entry->object);
-    const auto& execution = view.schema != nullptr ? view.schema->spec().execution()
-                                                   : view.migration->spec().execution();
-    window_ms = std::max(window_ms, int64_t{1000} * execution.active_deadline_seconds());
+    window_ms = std::max(window_ms, sim::WindowMsOf(*entry->object));
     waits += 2;
   }
   return waits * (window_ms + kGraceMs);

@@ -344,6 +344,8 @@ Wanted WantedBy(const StoredObject& resource);
 Wanted WantedByObservedSpec(const World& world, const StoredObject& resource);
 // Returns the content that the tag in the resource's spec has now.
 Content WantedContent(const World& world, const StoredObject& resource);
+// Returns the window that the resource's spec gives an Apply.
+int64_t WindowMsOf(const StoredObject& resource);
 
 // Sets OperationTruth::finalizer_removed for the operations of the resource with this UID.
 void SetFinalizerRemoved(World& world, const std::string& resource_uid, bool is_removed);
