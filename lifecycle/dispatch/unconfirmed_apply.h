@@ -1,8 +1,7 @@
 // Remembers a resource's last Apply until a reading finds that nothing of it is left to do.
 //
-// An Apply can succeed without any effect that a reading shows. For example, Ptah plans an index on
-// lower(varchar) again after each Apply. Without this record, the policy Always would send that SQL
-// for ever.
+// An Apply can succeed without any effect that a reading shows. For example, an event trigger may
+// drop each new index. Without this record, the policy Always would send that SQL for ever.
 //
 // See: hold-back-a-repeated-apply, wait-after-a-failed-run, lifecycle/api/operation.proto.
 

@@ -42,10 +42,10 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "sent again. The first one then commits too.",
      .why = "Kubernetes reports that the Pod has stopped, but only the database knows whether a "
             "statement is still running. No wait would be long enough.",
-     .mitigation = "The runner in `operator/` meets this assumption. Ptah 58c9f30d does not, "
-                   "because it holds its lock on a second connection. The runner refuses a "
-                   "replica, a pooler and a file that releases the lock. Set `proxyKeepsSessions` "
-                   "only for a pooler in session mode.",
+     .mitigation = "The runner in `operator/` meets this assumption. It refuses a replica, a "
+                   "pooler and a file that releases the lock. Set `proxyKeepsSessions` only for a "
+                   "pooler in session mode. Ptah v0.44.0 holds a schema's lock in the session that "
+                   "sends the SQL, but a migration's lock on a second connection.",
      .protects = "sql-runs-once one-executor-per-realm"},
     {.assumption = sim::Assumption::kLostCommitIsReported,
      .name = "lost-commit-is-reported",
@@ -59,6 +59,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .without = "The Apply is recorded as failed, and the record omits a file that it applied or "
                 "partly applied.",
      .why = "The executor's report is the only source of an Apply's outcome.",
+     .mitigation = "Ptah v0.44.0 does not meet this assumption: it reports a failure, although the "
+                   "file is committed. With it, check the data before you run a failed file again.",
      .protects = "status-is-true"},
     {.assumption = sim::Assumption::kRepairsCheckTheData,
      .name = "repairs-check-the-data",
@@ -69,7 +71,7 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The response to a COMMIT is lost, and the committed file is marked as failed. A "
                 "person undoes the file before it runs again (migration-commit-lost-retried).",
      .without = "The person only removes the row, and the committed file runs again.",
-     .why = "After a lost response to COMMIT, Ptah 58c9f30d records that no statement of the file "
+     .why = "After a lost response to COMMIT, Ptah v0.44.0 records that no statement of the file "
             "was applied. The history then looks the same as after a rollback.",
      .protects = "sql-runs-once"},
     {.assumption = sim::Assumption::kUnseenSqlIsRepeatable,
@@ -86,8 +88,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "container or a second Pod of the same Job.",
      .why = "Neither the manager, a reading nor a second executor can tell such an Apply from one "
             "that never started.",
-     .mitigation = "Use the policy `OnApproval` for declarations that Ptah plans again after each "
-                   "Apply, such as an index on `lower(varchar)`."},
+     .mitigation = "Use the policy `OnApproval` if a declaration is planned again after each "
+                   "Apply, such as an index that an event trigger drops."},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
      .name = "namespace-outlives-its-runs",
      .statement = "A namespace is not deleted while an operation in it is unsettled.",
@@ -203,7 +205,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The kubelet reads the Secret when the Pod starts, so the manager can compare the "
             "databases only afterwards, in the executor's report.",
      .mitigation = "Use an executor that checks `PTAH_EXPECT_TARGET`, as the runner in `operator/` "
-                   "does."},
+                   "does. The Go operator's runner has made such a check for a migration since its "
+                   "commit 987d3be7, and for a schema before that."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "Each manager's clock is within 10 seconds of an executor's.",
