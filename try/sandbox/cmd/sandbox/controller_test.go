@@ -28,21 +28,22 @@ import (
 
 // testControllers are the controllers that the test binary can act as.
 var testControllers = map[string]func(context.Context, *rest.Config, clients.Interface) error{
-	"follow":   follow,
-	"show":     show,
-	"poll":     poll,
-	"hurry":    hurry,
-	"command":  command,
-	"inside":   inside,
-	"restless": restless,
-	"hooked":   hooked,
-	"issuing":  issuing,
-	"electing": electing,
-	"leading":  leading,
-	"podless":  podless,
-	"timed":    timed,
-	"calling":  calling,
-	"curious":  curious,
+	"follow":    follow,
+	"show":      show,
+	"poll":      poll,
+	"hurry":     hurry,
+	"command":   command,
+	"inside":    inside,
+	"restless":  restless,
+	"hooked":    hooked,
+	"issuing":   issuing,
+	"electing":  electing,
+	"leading":   leading,
+	"podless":   podless,
+	"timed":     timed,
+	"calling":   calling,
+	"curious":   curious,
+	"admitting": admitting,
 }
 
 const controllerVariable = "BE_CONTROLLER"

@@ -23,7 +23,7 @@ func withTools(t *testing.T, campaign *protocol.Campaign) *protocol.OpenRequest 
 	t.Helper()
 	root := t.TempDir()
 	programs := strings.Fields(
-		"sh bash cat ls sleep id setpriv getent curl hostname chown touch unshare mount /usr/bin/perl")
+		"sh bash cat grep ls sleep id setpriv getent curl hostname chown touch unshare mount /usr/bin/perl")
 	makeImage := exec.Command("../../../../tools/make_image", append([]string{root}, programs...)...)
 	if output, err := makeImage.CombinedOutput(); err != nil {
 		t.Fatalf("make_image: %v\n%s", err, output)

@@ -94,6 +94,9 @@ type Options struct {
 	// names, but no controller acts on them.
 	Hidden func() []*unstructured.Unstructured
 
+	// Backends, if not nil, returns hidden Pods that count as the endpoints of Services.
+	Backends func() []*unstructured.Unstructured
+
 	// Postponed holds the Key of each request that cannot succeed for now, for example because its
 	// webhook is down. Only the object that needs the request waits for it.
 	Postponed map[string]bool

@@ -3,6 +3,7 @@ package controllers
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 )
 
 const (
@@ -159,8 +160,15 @@ func headless(service *object) fields {
 
 // podsBehind returns the Service's Pods that have an IP address and have not terminated.
 func podsBehind(w *state, service *object) []*object {
-	result := []*object{}
-	for _, pod := range w.kinds[podKind] {
+	result, pods := []*object{}, slices.Clip(w.kinds[podKind])
+	if w.options.Backends != nil {
+		for _, hidden := range w.options.Backends() {
+			if hidden.GetNamespace() == service.namespace && w.find(podKind, service.namespace, hidden.GetName()) == nil {
+				pods = append(pods, newObject(hidden))
+			}
+		}
+	}
+	for _, pod := range pods {
 		if pod.namespace == service.namespace && text(pod.status, "podIP") != "" && !ended(pod) && has(pod.labels(), part(service.spec, "selector")) {
 			result = append(result, pod)
 		}

@@ -61,14 +61,15 @@ func NewBootstrap(services *Services, pods Pods, horizon time.Duration) *Bootstr
 // Permits reports whether a write may proceed: it stores the controller's certificate or makes the API
 // server trust it. It is false once the first object is sent, so that no reconcile has an effect.
 func (b *Bootstrap) Permits(resource, namespace, name string) bool {
-	if !b.installsCertificate(resource, namespace, name) {
+	if !b.InstallsCertificate(resource, namespace, name) {
 		return false
 	}
 	b.hasTriedToCertify = true
 	return b.mayCertify
 }
 
-func (b *Bootstrap) installsCertificate(resource, namespace, name string) bool {
+// InstallsCertificate reports whether a write of the controller may belong to issuing its certificate.
+func (b *Bootstrap) InstallsCertificate(resource, namespace, name string) bool {
 	if resource == "secrets" {
 		return b.pods.Mounts("Secret", namespace, name) || slices.Contains(b.services.namespaces, namespace)
 	}

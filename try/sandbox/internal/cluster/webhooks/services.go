@@ -1,19 +1,19 @@
 // Package webhooks connects the API server to the controller's admission and conversion webhooks. In a
-// cluster, the API server reaches a webhook through its Service. Here every such Service leads to the
-// controller on loopback, with a certificate that the sandbox provides. The package also runs the
-// controller during set-up, if the initial objects need its webhooks.
+// cluster, the API server reaches a webhook through its Service. Here such a Service leads to the controller
+// on loopback, unless it selects a real Pod. The sandbox provides a certificate if nothing else does. The
+// package also runs the controller during set-up, if the initial objects need its webhooks.
 //
 // See docs/internals/try.md#the-control-plane.
 package webhooks
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -33,29 +33,40 @@ type Services struct {
 	Certificate, Key []byte // PEM; valid for all of them
 	// Routes has HOST:TARGET_PORT for each webhook, including those of the workload's steps.
 	Routes []string
+	// Invalid has the certificates for them that are among the inputs, but that the API server would reject.
+	Invalid []string
 
 	inputs     []*unstructured.Unstructured // all objects in the files
 	namespaces []string
-	ports      []int64 // the target ports of the webhooks that exist before the first workload step
+	ports      []int64 // the target ports of the controller's webhooks that exist before the first workload step
 }
 
-// Trust makes the webhooks in input trust the authority, and issues a certificate for their Services. A
-// controller with its own certificate replaces the caBundle.
-func Trust(input *manifest.Input, authority *pki.Authority) (*Services, error) {
+// Trust issues a certificate for the Services of the webhooks in input, and makes each webhook trust it, unless the
+// inputs provide one that is valid now. A program with its own certificate replaces the caBundle. companions are
+// the workloads that run beside the controller.
+func Trust(input *manifest.Input, authority *pki.Authority, companions []*manifest.Manifest, now time.Time) (*Services, error) {
 	s := &Services{inputs: input.AllObjects()}
+	shipped := shippedIn(s.inputs)
 	initial := len(input.CRDs) + len(input.Objects) + len(input.Deployments)
 	names := []string{"webhook-service"}
 	for i, o := range s.inputs {
 		for _, config := range serviceConfigs(o) {
-			config["caBundle"] = base64.StdEncoding.EncodeToString(authority.Certificate)
 			service := serviceOf(config)
 			host, port := service.Name+"."+service.Namespace+".svc", targetPort(s.inputs, service)
+			trust(config, host, shipped, authority.Certificate, now)
 			names = append(names, host)
 			s.Routes = append(s.Routes, fmt.Sprint(host, ":", port))
 			s.namespaces = append(s.namespaces, service.Namespace)
-			if i < initial && !slices.Contains(s.ports, port) {
+			isOwn := len(deploymentsBehind(service.Name, input.Objects, companions)) == 0
+			if i < initial && isOwn && !slices.Contains(s.ports, port) {
 				s.ports = append(s.ports, port)
 			}
+		}
+	}
+	for _, c := range shipped {
+		if slices.ContainsFunc(names, c.isFor) && !c.isValidAt(now) {
+			s.Invalid = append(s.Invalid, c.text)
+			input.SkipCertificate(c.secret, now)
 		}
 	}
 	var err error
@@ -75,6 +86,30 @@ func AppearIn(steps []manifest.Step) bool {
 // inputs, because the controller may create its own Service.
 func (s *Services) TargetPort(stored []*unstructured.Unstructured, to apiserver.Service) uint16 {
 	return uint16(targetPort(slices.Concat(stored, s.inputs), to))
+}
+
+// SelectorOf returns the selector of a stored Service, which matches nothing if there is none.
+func SelectorOf(stored []*unstructured.Unstructured, to apiserver.Service) labels.Selector {
+	for _, o := range stored {
+		if o.GetKind() == "Service" && o.GetName() == to.Name && o.GetNamespace() == to.Namespace {
+			return selectorOf(o)
+		}
+	}
+	return labels.Nothing()
+}
+
+func selectorOf(service *unstructured.Unstructured) labels.Selector {
+	selector, _, _ := unstructured.NestedStringMap(service.Object, "spec", "selector")
+	if len(selector) == 0 {
+		return labels.Nothing()
+	}
+	return labels.SelectorFromSet(selector)
+}
+
+// selects reports whether a Service selects the Pods of a workload.
+func selects(service, workload *unstructured.Unstructured) bool {
+	podLabels, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "template", "metadata", "labels")
+	return selectorOf(service).Matches(labels.Set(podLabels))
 }
 
 // IsUnavailable reports whether a request failed because a webhook could not be called.
@@ -110,10 +145,8 @@ func deploymentsBehind(service string, objects, deployments []*manifest.Manifest
 	if at < 0 {
 		return nil
 	}
-	selector, _, _ := unstructured.NestedStringMap(objects[at].Object.Object, "spec", "selector")
 	for _, d := range deployments {
-		podLabels, _, _ := unstructured.NestedStringMap(d.Object.Object, "spec", "template", "metadata", "labels")
-		if labels.SelectorFromSet(selector).Matches(labels.Set(podLabels)) {
+		if selects(objects[at].Object, d.Object) {
 			selected = append(selected, d)
 		}
 	}
@@ -163,7 +196,8 @@ func targetPort(objects []*unstructured.Unstructured, to apiserver.Service) int6
 			}
 			target := fieldOf(port, "targetPort")
 			if name, isName := target.(string); isName {
-				return namedPort(objects, name)
+				selected := slices.DeleteFunc(slices.Clone(objects), func(other *unstructured.Unstructured) bool { return !selects(o, other) })
+				return namedPort(slices.Concat(selected, objects), name)
 			}
 			return cmp.Or(integer(target), to.Port)
 		}

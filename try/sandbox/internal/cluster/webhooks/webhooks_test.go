@@ -54,7 +54,7 @@ func TestWebhooksTrustACertificateForAllTheirServices(t *testing.T) {
 	input := readBundle(t)
 	authority, err := pki.Derive("test")
 	fake.Check(t, err)
-	s, err := Trust(input, authority)
+	s, err := Trust(input, authority, nil, time.Now())
 	fake.Check(t, err)
 	block, _ := pem.Decode(s.Certificate)
 	certificate, err := x509.ParseCertificate(block.Bytes)

@@ -8,7 +8,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/faults/proxy"
-	"stopgap.dev/sandbox/internal/node/kubelet"
+	"stopgap.dev/sandbox/internal/run/manifest"
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
@@ -68,7 +68,7 @@ func (a *brokenRollout) fails(pod *unstructured.Unstructured) bool {
 
 func (a *brokenRollout) waits(pod *unstructured.Unstructured) bool {
 	hasBegun := len(a.impact.PodUids) > 0 || a.matches(pod)
-	isBroken := hasBegun && slices.Contains(kubelet.ImagesOf(pod), a.fault.Image)
+	isBroken := hasBegun && slices.Contains(manifest.ImagesOf(pod), a.fault.Image)
 	if isBroken {
 		a.hit(pod)
 	}

@@ -93,14 +93,15 @@ type fixture struct {
 	lastCode  int32 // of the last recorded write
 }
 
-func (f *fixture) Step() int32                   { return 0 }
-func (f *fixture) IsLock(kind, _, _ string) bool { return kind == "coordination.k8s.io/Lease" }
-func (f *fixture) AwaitsElection() bool          { return f.isStandby }
-func (f *fixture) Read(_, _, _ string)           {}
-func (f *fixture) Accessed(health.Access)        {}
-func (f *fixture) Responded(string, int, []byte) {}
-func (f *fixture) BeforeEvent(string)            {}
-func (f *fixture) RecordExternal()               { f.revision = server.Storage.Revision() }
+func (f *fixture) Step() int32                    { return 0 }
+func (f *fixture) IsLock(kind, _, _ string) bool  { return kind == "coordination.k8s.io/Lease" }
+func (f *fixture) AwaitsElection() bool           { return f.isStandby }
+func (f *fixture) PassesOver(_, _, _ string) bool { return false }
+func (f *fixture) Read(_, _, _ string)            {}
+func (f *fixture) Accessed(health.Access)         {}
+func (f *fixture) Responded(string, int, []byte)  {}
+func (f *fixture) BeforeEvent(string)             {}
+func (f *fixture) RecordExternal()                { f.revision = server.Storage.Revision() }
 
 func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 	w.Changed = server.Storage.Revision() != f.revision

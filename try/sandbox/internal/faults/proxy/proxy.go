@@ -120,7 +120,9 @@ func (s *Session) recordWriteOfPod(q *request, result *response) {
 	if w.Code >= http.StatusBadRequest {
 		w.Message = apiserver.ErrorMessage(result.Body)
 	}
-	s.host.Record(w)
+	if !s.host.PassesOver(q.kind, w.Namespace, w.Name) {
+		s.host.Record(w)
+	}
 }
 
 func (s *Session) serve(q *request) *response {

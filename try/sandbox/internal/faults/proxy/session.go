@@ -18,6 +18,8 @@ type Host interface {
 	Step() int32
 	// IsLock reports whether an object is known to be a leader election lock.
 	IsLock(groupKind, namespace, name string) bool
+	// PassesOver follows a Pod's write to an object, and reports whether that is not to be recorded.
+	PassesOver(groupKind, namespace, name string) bool
 	// AwaitsElection reports whether the controller is waiting for a lock.
 	AwaitsElection() bool
 	// Read notes a get, list or watch. The namespace and name may be empty.

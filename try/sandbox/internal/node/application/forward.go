@@ -12,7 +12,7 @@ import (
 	"stopgap.dev/sandbox/internal/node/podnet"
 )
 
-// forward is a port of a Service whose endpoints are programs, and not the application stub.
+// forward is a port of the controller's Pod, or of a Service whose endpoints are programs other than the stub.
 type forward struct {
 	endpoints []netip.AddrPort
 	isOwn     bool // the endpoint is the controller
@@ -46,7 +46,7 @@ func (r *Router) Forward() error {
 	for _, address := range slices.SortedFunc(maps.Keys(r.table.forwards), netip.AddrPort.Compare) {
 		switch one := r.table.forwards[address]; {
 		case r.forwards[address] != nil:
-		case one.isOwn:
+		case one.isOwn && r.node == nil:
 			r.forwardToController(address, one.endpoints[0].Port())
 		default:
 			if err := r.forwardToPods(address); err != nil {
@@ -69,7 +69,9 @@ func (r *Router) forwardToPods(address netip.AddrPort) error {
 		}
 		turn++
 		endpoint := endpoints[turn%len(endpoints)]
-		if r.isCutOff(endpoint.Addr()) {
+		if r.table.forwards[address].isOwn {
+			r.relayToController(client, endpoint.Port())
+		} else if r.isCutOff(endpoint.Addr()) {
 			r.world.Wait(lockstep.Immediate, func() bool { return client.Ended() || !r.isCutOff(endpoint.Addr()) })
 		} else if server, err := r.node.Dial(endpoint); err == nil {
 			r.world.Relay(client, server, nil)
@@ -81,20 +83,23 @@ func (r *Router) forwardToPods(address netip.AddrPort) error {
 	return err
 }
 
-// forwardToController waits until the controller has opened its ports, because the listener would keep it
-// from using the Service's port. If it does use that one, it gets the Service's connections there.
+// forwardToController is for a sandbox without a node. It waits until the controller has opened its ports, because
+// the listener would keep it from using the Service's port. If it does use that one, it gets the Service's
+// connections there.
 func (r *Router) forwardToController(address netip.AddrPort, port uint16) {
 	isTarget := func(one netip.AddrPort) bool { return one.Port() == port && one.Addr().IsUnspecified() }
 	if !slices.ContainsFunc(listeningIn(r.OwnNetwork), isTarget) {
 		return
 	}
-	l, err := r.world.Listen(nil, address, func(client *lockstep.Conn) {
-		if server, err := r.world.Dial(r.OwnNetwork, netip.Addr{}, lockstep.Loopback(port)); err == nil {
-			r.world.Relay(client, server, nil)
-		}
-	})
+	l, err := r.world.Listen(nil, address, func(client *lockstep.Conn) { r.relayToController(client, port) })
 	if err == nil {
 		r.forwards[address] = l
+	}
+}
+
+func (r *Router) relayToController(client *lockstep.Conn, port uint16) {
+	if server, err := r.world.Dial(r.OwnNetwork, netip.Addr{}, lockstep.Loopback(port)); err == nil {
+		r.world.Relay(client, server, nil)
 	}
 }
 

@@ -19,9 +19,9 @@ type Router struct {
 	Servers
 	API       func(*lockstep.Conn) // serves the Service default/kubernetes
 	Hostnames []string             // resolve to loopback
-	// Own is the Pod of the controller's first replica, which is not among the objects. It may be nil.
-	Own        *unstructured.Unstructured
-	OwnNetwork *isolate.Network // of that replica
+	// Own has the Pods of the controller, and Companions the other Pods of its bundle. Neither are among the objects.
+	Own, Companions []*unstructured.Unstructured
+	OwnNetwork      *isolate.Network // of the controller's first replica
 
 	world    *lockstep.World
 	api      map[*isolate.Network]*lockstep.Listener
@@ -106,7 +106,7 @@ func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) er
 	}
 	r.objects = relevant
 	r.ports = ports
-	r.table = newTable(relevant, backends{stubPorts: ports, node: r.node, own: r.Own})
+	r.table = newTable(relevant, backends{stubPorts: ports, node: r.node, own: r.Own, companions: r.Companions})
 	r.table.addHosts(r.Servers, ports)
 	return errors.Join(r.listen(), r.Forward())
 }

@@ -50,16 +50,20 @@ type table struct {
 
 // backends are the programs that serve Pods.
 type backends struct {
-	stubPorts []uint16
-	node      *podnet.Node               // may be nil
-	own       *unstructured.Unstructured // as Router.Own
+	stubPorts       []uint16
+	node            *podnet.Node                 // may be nil
+	own, companions []*unstructured.Unstructured // as in Router
 }
 
-func (b backends) isOwn(pod *corev1.Pod) bool { return b.own != nil && pod.UID == b.own.GetUID() }
+func isAmong(pod *corev1.Pod, all []*unstructured.Unstructured) bool {
+	return slices.ContainsFunc(all, func(o *unstructured.Unstructured) bool { return o.GetUID() == pod.UID })
+}
+
+func (b backends) isOwn(pod *corev1.Pod) bool { return isAmong(pod, b.own) }
 
 // isStubbed reports whether the application stub stands for a Pod.
 func (b backends) isStubbed(pod *corev1.Pod) bool {
-	return !b.isOwn(pod) && !b.node.HasPod(addressOf(pod.Status.PodIP))
+	return !b.isOwn(pod) && !isAmong(pod, b.companions) && !b.node.HasPod(addressOf(pod.Status.PodIP))
 }
 
 // newTable returns the network of objects. Only the stub's ports get routes.
@@ -68,8 +72,8 @@ func newTable(objects []*unstructured.Unstructured, b backends) table {
 		routes: map[netip.AddrPort]route{}, forwards: map[netip.AddrPort]forward{}, owners: map[netip.Addr]Target{},
 		names: map[string][]netip.Addr{}, pointers: map[netip.Addr]string{}, targetPorts: map[netip.AddrPort]uint16{},
 	}
-	if b.own != nil && len(objects) > 0 {
-		objects = append(slices.Clip(objects), b.own)
+	if len(objects) > 0 {
+		objects = slices.Concat(objects, b.own, b.companions)
 	}
 	pods := slices.DeleteFunc(allOf[corev1.Pod](objects, "Pod"), func(pod *corev1.Pod) bool {
 		hasEnded := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
@@ -94,12 +98,25 @@ func (t table) addPod(pod *corev1.Pod, b backends) {
 	t.pointers[address] = pod.Name + "." + pod.Namespace + ".pod." + domain
 	t.addName(t.pointers[address], address)
 	t.addName(dashed(address)+"."+pod.Namespace+".pod."+domain, address)
+	for _, container := range pod.Spec.Containers {
+		for _, port := range container.Ports {
+			t.addOwnPort(pod, uint16(port.ContainerPort), b)
+		}
+	}
 	isWaiting := func(status corev1.ContainerStatus) bool { return status.State.Waiting != nil }
 	if !b.isStubbed(pod) || slices.ContainsFunc(pod.Status.ContainerStatuses, isWaiting) {
 		return
 	}
 	for _, port := range b.stubPorts {
 		t.routes[netip.AddrPortFrom(address, port)] = route{t.owners[address], port}
+	}
+}
+
+// addOwnPort lets real Pods reach a port of the controller at the address of its Pod. It ignores other Pods.
+func (t table) addOwnPort(pod *corev1.Pod, port uint16, b backends) {
+	if b.node != nil && b.isOwn(pod) && port != 0 {
+		at := netip.AddrPortFrom(addressOf(pod.Status.PodIP), port)
+		t.forwards[at] = forward{endpoints: []netip.AddrPort{at}, isOwn: true}
 	}
 }
 
@@ -136,6 +153,9 @@ func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, b ba
 		case port.Protocol != corev1.ProtocolTCP:
 		case len(programs) > 0:
 			t.forwards[at] = forwardTo(programs, port, b)
+			for _, pod := range programs {
+				t.addOwnPort(pod, to, b)
+			}
 		case slices.Contains(b.stubPorts, to) && !b.node.HasServed(address):
 			t.routes[at] = route{t.owners[address], to}
 		}

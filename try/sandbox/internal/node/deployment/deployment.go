@@ -31,7 +31,7 @@ type Pods struct {
 	skippedInit, skippedSidecars []string // the names of the containers that do not run
 
 	certificate map[string][]byte
-	shipped     []string
+	invalid     []string
 }
 
 // container is one process of the controller.
@@ -42,8 +42,7 @@ type container struct {
 	deployment         *ownDeployment // may be nil
 }
 
-// Choose finds the container of each process of a campaign in the bundle, and notes the Deployments that
-// have none in input.Skipped. All errors are input errors.
+// Choose finds the container of each process of a campaign in the bundle. All errors are input errors.
 func Choose(campaign *protocol.Campaign, input *manifest.Input, images []*protocol.FetchedImage) (*Pods, error) {
 	p := &Pods{Idle: slices.Clone(input.Deployments)}
 	accounts := map[string]bool{}
@@ -75,9 +74,6 @@ func Choose(campaign *protocol.Campaign, input *manifest.Input, images []*protoc
 	if len(accounts) > 1 {
 		p.Account = "none"
 		p.Warning = "RBAC is not tested, because the processes have different ServiceAccounts"
-	}
-	for _, m := range p.Idle {
-		input.SkipNotRun(m)
 	}
 	return p, nil
 }

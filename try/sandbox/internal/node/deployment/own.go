@@ -58,7 +58,7 @@ func (p *Pods) Adopt(objects []*unstructured.Unstructured) (own []*unstructured.
 		if d == nil || d.uid == "" {
 			continue
 		}
-		family := withDependents(objects, d.uid)
+		family := WithDependents(objects, d.uid)
 		own = append(own, family...)
 		d.pods = slices.DeleteFunc(family, func(o *unstructured.Unstructured) bool { return o.GetKind() != "Pod" })
 	}
@@ -69,8 +69,28 @@ func (p *Pods) Adopt(objects []*unstructured.Unstructured) (own []*unstructured.
 func (p *Pods) Owns(pod *unstructured.Unstructured, objects func() []*unstructured.Unstructured) bool {
 	return slices.ContainsFunc(p.containers, func(c *container) bool {
 		d := c.deployment
-		return d != nil && d.uid != "" && d.pods == nil && slices.Contains(withDependents(objects(), d.uid), pod)
+		return d != nil && d.uid != "" && d.pods == nil && slices.Contains(WithDependents(objects(), d.uid), pod)
 	})
+}
+
+// ArePending reports whether one of the created Deployments has a Pod among objects that does not run.
+func (p *Pods) ArePending(objects []*unstructured.Unstructured) bool {
+	return slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool {
+		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
+		return o.GetKind() == "Pod" && phase != "Running" && p.Owns(o, func() []*unstructured.Unstructured { return objects })
+	})
+}
+
+// Adopted returns the Pods of the first replica, or with allReplicas those of each.
+func (p *Pods) Adopted(allReplicas bool) (pods []*unstructured.Unstructured) {
+	for _, d := range p.deployments() {
+		for replica, pod := range d.pods {
+			if replica == 0 || allReplicas {
+				pods = append(pods, pod)
+			}
+		}
+	}
+	return pods
 }
 
 // First returns the Pod of the first process's first replica, or nil.
@@ -98,14 +118,14 @@ func (d *ownDeployment) firstPod(replica int) identity {
 	return identity{name, types.UID("uid-of-" + name)}
 }
 
-// withDependents returns an object and those that it owns, directly or not.
-func withDependents(objects []*unstructured.Unstructured, uid types.UID) (family []*unstructured.Unstructured) {
+// WithDependents returns an object and those that it owns, directly or not.
+func WithDependents(objects []*unstructured.Unstructured, uid types.UID) (family []*unstructured.Unstructured) {
 	isParent := func(owner metav1.OwnerReference) bool { return owner.UID == uid }
 	for _, o := range objects {
 		if o.GetUID() == uid {
 			family = append(family, o)
 		} else if slices.ContainsFunc(o.GetOwnerReferences(), isParent) {
-			family = append(family, withDependents(objects, o.GetUID())...)
+			family = append(family, WithDependents(objects, o.GetUID())...)
 		}
 	}
 	return family

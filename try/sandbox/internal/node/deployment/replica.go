@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"stopgap.dev/sandbox/internal/node/kubelet"
@@ -35,7 +34,7 @@ type Start struct {
 // Replica returns the Pods and the certificate of a replica. The caller fills in the other fields. An empty
 // command is an input error.
 func (p *Pods) Replica(start Start) (kubelet.ReplicaSpec, error) {
-	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Shipped: p.shipped, Kept: start.Kept}
+	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Invalid: p.invalid, Kept: start.Kept}
 	var deployments []*ownDeployment // one for each of spec.Pods
 	for i, c := range p.containers {
 		if !slices.Contains(deployments, c.deployment) {
@@ -148,12 +147,9 @@ func (p *Pods) HostFiles() (mounts []rootfs.Mount) {
 }
 
 // UseCertificate puts the files of a certificate, by name, into the mounted Secrets that are missing or
-// empty. It also replaces the certificates in objects, which the bundle came with.
-func (p *Pods) UseCertificate(files map[string][]byte, objects []*unstructured.Unstructured) {
-	p.certificate = files
-	for _, c := range p.containers {
-		p.shipped = append(p.shipped, c.Certificates(objects)...)
-	}
+// empty, or that have one of the invalid certificates.
+func (p *Pods) UseCertificate(files map[string][]byte, invalid []string) {
+	p.certificate, p.invalid = files, invalid
 }
 
 // Mounts reports whether one of the controller's Pods has a volume for an object.

@@ -131,7 +131,7 @@ func (in *instance) inputs() *podfiles.Container {
 func (p *pod) inputs(spec core.Container) *podfiles.Container {
 	inputs := &podfiles.Container{Pod: core.PodTemplateSpec{ObjectMeta: p.spec.ObjectMeta, Spec: p.spec.Spec}, Spec: spec, Address: p.address}
 	if p.replica != nil {
-		inputs.Certificate, inputs.Shipped = p.replica.spec.Certificate, p.replica.spec.Shipped
+		inputs.Certificate, inputs.Invalid = p.replica.spec.Certificate, p.replica.spec.Invalid
 	}
 	return inputs
 }

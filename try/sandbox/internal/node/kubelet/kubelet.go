@@ -28,6 +28,7 @@ import (
 	"stopgap.dev/sandbox/internal/node/podnet"
 	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/manifest"
 )
 
 // Store holds the cluster's objects, and other data by digest; see snapshot.Store.
@@ -78,6 +79,7 @@ type Kubelet struct {
 	shellStarts int             // names its directory
 
 	hostMounts map[string][]rootfs.Mount // see mountsOf
+	installed  installed
 
 	version          uint64 // counts the changes of the reports
 	followed         uint64 // the Store's version at the last Sync
@@ -139,7 +141,7 @@ func (k *Kubelet) Reset() error {
 		}
 	}
 	k.isDirty = false
-	return nil
+	return k.restoreInstalled()
 }
 
 // makeDirectory creates a directory below Dir, unless it exists. Each name is one level, whatever it contains.
@@ -171,15 +173,17 @@ func fileNameOf(text string) string {
 // HasPrograms reports whether any Pod can have one.
 func (k *Kubelet) HasPrograms() bool { return k.Stub != "" || len(k.Images) > 0 }
 
-// HasPods reports whether any Pod's programs have started, and are not over.
-func (k *Kubelet) HasPods() bool { return len(k.pods) > 0 }
+// HasPods reports whether any Pod's programs have started, and are not over. Companions do not count.
+func (k *Kubelet) HasPods() bool {
+	return slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isCompanion })
+}
 
 // RuntimeOf implements controllers.Programs.
 func (k *Kubelet) RuntimeOf(stored *unstructured.Unstructured) controllers.Runtime {
 	if !k.HasPrograms() || k.IsOwn(stored) {
 		return controllers.Simulated
 	}
-	if slices.ContainsFunc(ImagesOf(stored), func(name string) bool { return image.Match(k.Images, name) != nil }) {
+	if slices.ContainsFunc(manifest.ImagesOf(stored), func(name string) bool { return image.Match(k.Images, name) != nil }) {
 		return controllers.Images
 	}
 	hasRun := k.run.Logs[string(stored.GetUID())] != ""
@@ -190,27 +194,13 @@ func (k *Kubelet) RuntimeOf(stored *unstructured.Unstructured) controllers.Runti
 	return controllers.Stub
 }
 
-// ImagesOf returns the image of each of a Pod's containers.
-func ImagesOf(stored *unstructured.Unstructured) (names []string) {
-	for _, key := range []string{"initContainers", "containers"} {
-		value, _, _ := unstructured.NestedFieldNoCopy(stored.Object, "spec", key)
-		containers, _ := value.([]any)
-		for _, container := range containers {
-			fields, _ := container.(map[string]any)
-			name, _ := fields["image"].(string)
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 // ImagesIn returns the images that the Pods among objects name: those that run, and the others.
 func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulated []string) {
 	for _, o := range objects {
 		if !controllers.IsPod(o) {
 			continue
 		}
-		for _, name := range ImagesOf(o) {
+		for _, name := range manifest.ImagesOf(o) {
 			if image.Match(k.Images, name) != nil {
 				real = append(real, name)
 			} else {
@@ -225,7 +215,7 @@ func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulate
 // if a Pod has had a real container.
 func (k *Kubelet) UnusedImages() (names []string) {
 	for _, one := range k.Images {
-		isUsed := k.usedByController[one.Name] || k.used[one.Name] && k.hasRealPod
+		isUsed := k.installed.images[one.Name] || k.usedByController[one.Name] || k.used[one.Name] && k.hasRealPod
 		if !isUsed {
 			names = append(names, one.Name)
 		}
@@ -328,7 +318,7 @@ func (k *Kubelet) follow(objects []*unstructured.Unstructured) {
 		if k.lostNode != "" && p.spec.Spec.NodeName == k.lostNode {
 			continue
 		}
-		if err := p.follow(podWith(p.spec.UID, objects), objects); err != nil {
+		if err := p.follow(p.storedIn(objects), objects); err != nil {
 			k.run.Fail(fmt.Errorf("updating Pod %s: %w", p.name(), err))
 		}
 	}
@@ -353,7 +343,7 @@ func (k *Kubelet) HasHiddenState() bool {
 	if k.shell != nil && k.shell.hasRunStep {
 		return true
 	}
-	if slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isOver(podWith(p.spec.UID, k.Store.Objects())) }) {
+	if slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isOver(p.storedIn(k.Store.Objects())) }) {
 		return true
 	}
 	files, _ := filepath.Glob(filepath.Join(k.Dir, lastingDir, "*", "*"))

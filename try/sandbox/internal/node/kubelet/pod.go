@@ -39,6 +39,7 @@ type pod struct {
 	stub        *container // if not nil, the only one of main, and init is empty
 	stubCommand string
 
+	isCompanion    bool
 	isInitialized  bool
 	isTerminating  bool
 	hasStopped     bool

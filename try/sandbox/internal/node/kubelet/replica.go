@@ -57,9 +57,9 @@ type ControllerPod struct {
 // ReplicaSpec describes one replica of the controller.
 type ReplicaSpec struct {
 	Pods []ControllerPod // at least one process is not an init container
-	// Certificate and Shipped are as in podfiles.Container. The certificate also fills an empty WebhookCertDir.
+	// Certificate and Invalid are as in podfiles.Container. The certificate also fills an empty WebhookCertDir.
 	Certificate map[string][]byte
-	Shipped     []string
+	Invalid     []string
 	// Kept is empty for new Pods. Otherwise it is from the Replica whose containers restart, with one for each Pod.
 	Kept []*protocol.OwnPod
 

@@ -153,7 +153,7 @@ func (n *Network) ForgetCampaign() error {
 		return nil
 	}
 	n.Router.Servers = application.Servers{}
-	n.Router.Hostnames, n.Router.Own, n.Router.OwnNetwork = nil, nil, nil
+	n.Router.Hostnames, n.Router.Own, n.Router.Companions, n.Router.OwnNetwork = nil, nil, nil, nil
 	for replica := range 2 {
 		if err := n.Of(replica).SetHostname(isolate.Hostname); err != nil {
 			return fmt.Errorf("resetting the host name: %w", err)

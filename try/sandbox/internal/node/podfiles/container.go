@@ -23,9 +23,9 @@ type Container struct {
 	Address   string            // the Pod's; empty for loopback
 	Overrides map[string]string // variables that replace those of Spec
 	// Certificate holds the files of each mounted Secret that is missing or empty, or whose tls.crt
-	// is empty or one of Shipped. In a cluster, cert-manager or Helm would provide them.
+	// is empty or one of Invalid. In a cluster, cert-manager would provide them.
 	Certificate map[string][]byte
-	Shipped     []string
+	Invalid     []string
 }
 
 // reserved are the variables that describe the image or the cluster, and not the sandbox.
@@ -50,16 +50,6 @@ func (c *Container) Mounts(kind, namespace, name string) bool {
 	})
 }
 
-// Certificates returns the tls.crt of each mounted Secret.
-func (c *Container) Certificates(objects []*unstructured.Unstructured) (all []string) {
-	for _, v := range c.Pod.Spec.Volumes {
-		if v.Secret != nil {
-			all = append(all, c.sources(objects).data("Secret", v.Secret.SecretName)[core.TLSCertKey])
-		}
-	}
-	return all
-}
-
 func (c *Container) sources(objects []*unstructured.Unstructured) sources {
 	return slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace })
 }
@@ -72,7 +62,7 @@ func (c *Container) certificates(s sources) (secrets sources) {
 		}
 		stored := s.data("Secret", v.Secret.SecretName)
 		certificate, hasKey := stored[core.TLSCertKey]
-		isOwnCertificate := certificate != "" && !slices.Contains(c.Shipped, certificate)
+		isOwnCertificate := certificate != "" && !slices.Contains(c.Invalid, certificate)
 		if len(stored) > 0 && (!hasKey || isOwnCertificate) {
 			continue
 		}

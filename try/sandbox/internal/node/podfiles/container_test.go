@@ -85,7 +85,7 @@ func TestAProcessGetsItsContainersVariablesAndFiles(t *testing.T) {
 	}
 }
 
-func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
+func TestOnlyAnEmptyOrInvalidCertificateIsReplaced(t *testing.T) {
 	c := &Container{Certificate: map[string][]byte{"tls.crt": []byte("ours")}}
 	yaml.Unmarshal([]byte(operatorPod), &c.Pod)
 	c.Spec = c.Pod.Spec.Containers[0]
@@ -95,7 +95,7 @@ func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
 			"data": map[string]any{"tls.crt": encoded},
 		}}}
 	}
-	c.Shipped = c.Certificates(secret("MQ=="))
+	c.Invalid = []string{"1"}
 	for encoded, want := range map[string]string{"": "ours", "MQ==": "ours", "Mg==": "2"} {
 		files, _ := c.Volume(c.Pod.Spec.Volumes[0], secret(encoded), nil)
 		if got := files["tls.crt"].Data; got != want {

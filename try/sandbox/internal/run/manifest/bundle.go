@@ -3,12 +3,14 @@ package manifest
 import (
 	"slices"
 	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// readBundle adds the CRDs and objects of an operator's bundle. It leaves out all
-// that needs a running container.
+// readBundle adds the CRDs and objects of an operator's bundle.
 func (in *Input) readBundle(q *protocol.OpenRequest) error {
 	skipped := q.Campaign.GetInstall().GetSkip()
 	unused := slices.Clone(skipped)
@@ -26,14 +28,18 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 			unused = slices.DeleteFunc(unused, names)
 			switch {
 			case slices.ContainsFunc(skipped, names):
-			case !outlastsHelmInstall(m):
-				in.skip(m.Title(), "a Helm hook that an install does not leave in the cluster")
+			case m.IsHook() && !m.IsHookOf(PreInstall) && !m.IsHookOf(PostInstall):
+				in.skip(m.Title(), "a Helm hook that an install does not run")
 			case isDefinition(m):
 				in.CRDs = append(in.CRDs, m)
-			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet"):
+			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet") && !m.IsDeletedOnSuccess():
 				in.Deployments = append(in.Deployments, m)
-			case slices.Contains([]string{"DaemonSet", "Job", "CronJob", "Pod", "APIService"}, kind):
+			case MakesPods(m.Object):
+				in.Workloads = append(in.Workloads, m)
+			case kind == "APIService":
 				in.SkipNotRun(m)
+			case m.IsDeletedOnSuccess():
+				in.TransientHooks = append(in.TransientHooks, m)
 			default:
 				in.addObject(m)
 			}
@@ -45,21 +51,34 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 	return nil
 }
 
-// outlastsHelmInstall reports whether an object exists after `helm install`. `helm template` also prints
-// the hooks of other commands, and those that are deleted once they have succeeded.
-func outlastsHelmInstall(m *Manifest) bool {
-	annotations := m.Object.GetAnnotations()
-	lists := func(key, value string) bool {
-		return slices.ContainsFunc(strings.Split(annotations[key], ","), func(item string) bool {
-			return strings.EqualFold(strings.TrimSpace(item), value)
-		})
+// MakesPods reports whether an object is a Pod, or one of Kubernetes' own workloads.
+func MakesPods(o *unstructured.Unstructured) bool {
+	return slices.Contains([]string{
+		"Pod", "Deployment.apps", "StatefulSet.apps", "DaemonSet.apps", "ReplicaSet.apps", "Job.batch", "CronJob.batch",
+	}, o.GroupVersionKind().GroupKind().String())
+}
+
+// ImagesOf returns the image of each container of a Pod, or of a workload's template.
+func ImagesOf(o *unstructured.Unstructured) (names []string) {
+	path := []string{"spec", "template", "spec"}
+	if o.GetKind() == "Pod" {
+		path = []string{"spec"}
 	}
-	const hook = "helm.sh/hook"
-	if _, isHook := annotations[hook]; !isHook {
-		return true
+	for _, key := range []string{"initContainers", "containers"} {
+		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, append(path, key)...)
+		containers, _ := value.([]any)
+		for _, container := range containers {
+			fields, _ := container.(map[string]any)
+			name, _ := fields["image"].(string)
+			names = append(names, name)
+		}
 	}
-	isDeleted := lists("helm.sh/hook-delete-policy", "hook-succeeded") && !isDefinition(m)
-	return (lists(hook, "pre-install") || lists(hook, "post-install")) && !isDeleted
+	return names
+}
+
+// Generated returns an object that the sandbox adds to the bundle.
+func Generated(o *unstructured.Unstructured) *Manifest {
+	return &Manifest{file: o.GetKind() + " " + o.GetName(), line: 1, Object: o, Source: InBundle}
 }
 
 // readPartOfBundle reads the user's file or directory, or a tool's temporary output if that has a title.
@@ -75,6 +94,22 @@ func (m *Manifest) Title() string { return m.Object.GetKind() + "/" + m.Object.G
 
 // SkipNotRun records that no process stands for the containers of an object in the bundle.
 func (in *Input) SkipNotRun(m *Manifest) { in.skip(m.Title(), "no process runs in its place") }
+
+// SkipWithoutImage records that neither a process nor an image stands for the containers of a workload.
+func (in *Input) SkipWithoutImage(m *Manifest) {
+	images := slices.Compact(slices.Sorted(slices.Values(ImagesOf(m.Object))))
+	in.skip(m.Title(), "no process runs in its place, and `images` lacks "+strings.Join(images, " and "))
+}
+
+// SkipHook records that one of TransientHooks is not created.
+func (in *Input) SkipHook(m *Manifest) {
+	in.skip(m.Title(), "a Helm hook that an install does not leave in the cluster")
+}
+
+// SkipCertificate records that the certificate of a webhook is not valid at a time.
+func (in *Input) SkipCertificate(secret string, now time.Time) {
+	in.skip("the certificate in "+secret, "it is not valid on "+now.UTC().Format(time.DateOnly)+", so the webhooks get another; see `date`")
+}
 
 // SkipWebhook records that no process stands for the server of a webhook configuration in the bundle.
 func (in *Input) SkipWebhook(m *Manifest) {

@@ -49,6 +49,9 @@ type Input struct {
 	Skipped  []*protocol.SkippedInput
 	// Deployments holds the bundle's Deployments and StatefulSets, which are not in Objects.
 	Deployments []*Manifest
+	// Workloads holds the bundle's other objects with containers, and TransientHooks the hooks without containers
+	// that Helm deletes after an install. Neither are in Objects.
+	Workloads, TransientHooks []*Manifest
 
 	namespace    string // of objects that name none
 	readsSamples bool   // whether an invalid document in a directory is skipped
@@ -369,14 +372,14 @@ func WithNamespaces(given []*Manifest, more ...string) []*Manifest {
 	return append(namespaces, others...)
 }
 
-// AllObjects returns the CRDs, the initial objects, the Deployments and the objects of the steps, in
-// that order.
+// AllObjects returns the CRDs, the initial objects, the Deployments, the objects of the steps and the
+// bundle's other workloads, in that order.
 func (in *Input) AllObjects() (all []*unstructured.Unstructured) {
 	groups := [][]*Manifest{in.CRDs, in.Objects, in.Deployments}
 	for _, step := range in.Workload {
 		groups = append(groups, step.Apply)
 	}
-	for _, group := range groups {
+	for _, group := range append(groups, in.Workloads) {
 		for _, m := range group {
 			all = append(all, m.Object)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"stopgap.dev/sandbox/internal/observe/election"
 	"stopgap.dev/sandbox/internal/observe/facts"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -74,11 +75,11 @@ func (r *run) hasNewPodFiles() (isNew bool) {
 // lockKeys returns the value of Snapshot.locks.
 func (r *run) lockKeys() []string {
 	keys := r.journal.LockKeys()
-	if len(r.lineage) == 0 {
+	if len(r.lineage)+len(r.sandbox.companions.locks) == 0 {
 		return keys
 	}
 	for key, o := range r.sandbox.snapshots.ByKey() {
-		if r.lineage.IsMarker(o) {
+		if r.lineage.IsMarker(o) || r.sandbox.companions.locks[election.KeyOf(o)] {
 			keys = append(keys, key)
 		}
 	}

@@ -90,6 +90,7 @@ type run struct {
 type runOptions struct {
 	isCautious bool               // no jump overruns a lease
 	goal       *protocol.Snapshot // nil unless the run repeats another up to there
+	isInstall  bool               // the caller starts the controller
 	// onlyWrites is as in proxy.Config.
 	onlyWrites func(resource, namespace, name string) bool
 }
@@ -174,10 +175,9 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		s.endWorld()
 		return nil, err
 	}
-	objects := s.snapshots.ByKey()
 	s.world.Set(s.world.Now().Add(time.Duration(q.SkippedSeconds) * time.Second))
 	r := &run{
-		sandbox: s, request: q, options: options, began: s.world.Now(), state: state, name: q.Snapshot,
+		sandbox: s, request: q, options: options, state: state, name: q.Snapshot,
 		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
 		commands: commands{}, faults: faults, missing: controllers.MissingFeatures{},
 		lineage: s.pods.Lineage(state.PodReplacements), latest: map[int]*kubelet.Replica{}, fileChanges: map[string]int{},
@@ -191,6 +191,16 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
 	r.startWatchdog()
 	r.attachKubelet()
+	if isNewWorld := state.Origin == nil; isNewWorld {
+		if err := r.startCompanions(); err != nil {
+			r.watchdog.Stop()
+			r.stop(nil)
+			s.endWorld()
+			return nil, err
+		}
+	}
+	r.began = s.world.Now()
+	objects := s.snapshots.ByKey()
 	r.connectReplicas(objects, options.isCautious)
 	r.connectActors(objects, known)
 	s.current, s.proxy.Session = r, r.session
@@ -205,6 +215,9 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	}
 	r.startFaults(staleVersion)
 	r.beginStage()
+	if options.isInstall {
+		return r, nil
+	}
 	if err := r.replicas.Add(); err != nil {
 		r.end()
 		return nil, err
@@ -284,7 +297,8 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 	s := r.sandbox
 	var stored []*unstructured.Unstructured
 	for _, key := range r.state.Locks {
-		if o := objects[key]; o != nil && !r.lineage.IsInName(o) { // no process competes for the Lease of one Pod
+		// No process competes for the Lease of one Pod, or for that of a companion.
+		if o := objects[key]; o != nil && !r.lineage.IsInName(o) && !s.companions.locks[election.KeyOf(o)] {
 			stored = append(stored, o)
 		}
 	}

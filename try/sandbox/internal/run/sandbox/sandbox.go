@@ -16,8 +16,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/builtin"
@@ -104,6 +108,10 @@ type campaign struct {
 	workload  workload.Steps
 	given     workload.Given
 	start     string // ID of the initial snapshot
+
+	companions   companions
+	backends     []*unstructured.Unstructured // see controllers.Options.Backends
+	installNotes []string                     // for limits
 
 	explained map[string][]*protocol.Unreachable // see explain
 
@@ -300,15 +308,24 @@ func (s *sandbox) checkControlPlane() error {
 	return nil
 }
 
-// routeWebhook implements upstream.Client.Route. As through a Service, a call reaches a replica that
-// is running and not paused, if there is one.
+// routeWebhook implements upstream.Client.Route. As through a Service, a call reaches a real Pod that is selected, or
+// else a replica that is running and not paused, if there is one.
 func (s *sandbox) routeWebhook(to apiserver.Service) (namespace *isolate.Network, port uint16) {
+	objects := s.snapshots.Objects()
+	port = s.webhooks.TargetPort(objects, to)
+	selector := webhooks.SelectorOf(objects, to)
+	isSelected := func(pod *unstructured.Unstructured) bool { return selector.Matches(labels.Set(pod.GetLabels())) }
+	if s.kubelet != nil && !slices.ContainsFunc(s.pods.Adopted(false), isSelected) {
+		if namespace = s.kubelet.NetworkOf(to.Namespace, selector); namespace != nil {
+			return namespace, port
+		}
+	}
 	if s.current != nil {
 		if active := s.current.replicas.Active(); len(active) > 0 {
 			namespace = s.network.Of(active[0].Index)
 		}
 	}
-	return namespace, s.webhooks.TargetPort(s.snapshots.Objects(), to)
+	return namespace, port
 }
 
 // beginWorld starts the stubs and the generated values from state.
@@ -417,7 +434,8 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 }
 
 // limits returns warnings about features that are unavailable in this sandbox.
-func (s *sandbox) limits() (limits []string) {
+func (s *sandbox) limits() []string {
+	limits := slices.Clone(s.installNotes)
 	if s.clockWarning != "" {
 		limits = append(limits, s.clockWarning)
 	}

@@ -20,11 +20,13 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/install"
 	"stopgap.dev/sandbox/internal/run/manifest"
 	"stopgap.dev/sandbox/internal/run/workload"
 )
@@ -35,6 +37,10 @@ type setUp struct {
 	request  *protocol.OpenRequest
 	campaign *protocol.Campaign
 	state    *protocol.Snapshot // the part of the initial state that is not in etcd
+	plan     *install.Plan
+	objects  []*manifest.Manifest // the initial ones, with their Namespaces
+
+	customKinds map[schema.GroupKind]controllers.Kind // of the built-in controllers; an install may add some
 }
 
 // open validates the input, creates the initial snapshot and sends Opened, unless it returns an error.
@@ -47,7 +53,10 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 		return fmt.Errorf("entering the working directory: %w", err)
 	}
 	u := &setUp{sandbox: s, request: q, campaign: q.Campaign}
-	phases := []func() error{u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.populate, u.admitLate, u.saveInitial}
+	phases := []func() error{
+		u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.prepareCluster, u.install, u.planWorkload, u.populate,
+		u.admitLate, u.saveInitial,
+	}
 	for _, phase := range phases {
 		if err := phase(); err != nil {
 			return err
@@ -92,28 +101,35 @@ func (u *setUp) readInput() (err error) {
 	return err
 }
 
-// prepareController finds the controller's containers, and gives it a certificate for its webhooks.
+// prepareController finds the controller's containers and the bundle's other programs, and issues a certificate for
+// their webhooks.
 func (u *setUp) prepareController() (err error) {
 	s := u.sandbox
 	if s.pods, err = deployment.Choose(u.campaign, s.input, u.request.Images); err != nil {
 		return err
 	}
-	webhooks.SkipUnserved(s.input, s.pods.Idle)
-	if s.webhooks, err = webhooks.Trust(s.input, s.authority); err != nil {
+	hasImage := func(reference string) bool { return image.Match(u.request.Images, reference) != nil }
+	u.plan = install.NewPlan(s.input, s.pods.Idle, hasImage)
+	webhooks.SkipUnserved(s.input, u.plan.Idle)
+	if s.webhooks, err = webhooks.Trust(s.input, s.authority, u.plan.Workloads, s.world.Now()); err != nil {
 		return err
 	}
+	s.pods.UseCertificate(u.certificate(), s.webhooks.Invalid)
 	s.bootstrap = webhooks.NewBootstrap(s.webhooks, s.pods, s.horizon)
 	return nil
 }
 
-// defineKinds leaves only the CRDs in the cluster, and compiles the expressions, which may name them.
+// certificate returns the files of the webhooks' certificate, by their keys in a Secret.
+func (u *setUp) certificate() map[string][]byte {
+	s := u.sandbox
+	return map[string][]byte{"tls.crt": s.webhooks.Certificate, "tls.key": s.webhooks.Key, "ca.crt": s.authority.Certificate}
+}
+
+// defineKinds leaves only the CRDs in the cluster.
 func (u *setUp) defineKinds() (err error) {
 	s := u.sandbox
-	if s.kinds, err = s.resetStorage(s.input); err != nil {
-		return err
-	}
+	s.kinds, err = s.resetStorage(s.input)
 	s.proxy.Kinds = s.kinds
-	s.checks, err = invariant.NewChecks(u.campaign, s.kinds)
 	return err
 }
 
@@ -147,9 +163,11 @@ func (u *setUp) prepareStubs() error {
 	if err != nil {
 		return err
 	}
+	u.customKinds = controllers.KindsOf(s.input.CRDObjects())
 	s.cluster = builtin.New(builtin.Config{
 		Options: controllers.Options{
-			Kinds:           controllers.KindsOf(s.input.CRDObjects()),
+			Kinds:           u.customKinds,
+			Backends:        func() []*unstructured.Unstructured { return s.backends },
 			RootCertificate: string(s.authority.Certificate),
 			Minor:           s.server.Minor,
 			Disabled:        setting.Disabled,
@@ -235,53 +253,81 @@ func (u *setUp) startStubs() error {
 	return s.beginWorld(u.state, uint64(u.campaign.GetSeed()), 0)
 }
 
-// populate plans the workload, and creates the initial objects that need no webhook of the controller.
-func (u *setUp) populate() (err error) {
+func (u *setUp) planner() workload.Planner {
+	return workload.Planner{Kinds: u.sandbox.kinds, Namespace: u.campaign.GetNamespace()}
+}
+
+// prepareCluster starts the stubs and the built-in controllers.
+func (u *setUp) prepareCluster() error {
 	s := u.sandbox
-	planner := workload.Planner{Kinds: s.kinds, Namespace: u.campaign.GetNamespace()}
-	if s.workload, err = planner.Plan(s.input.Workload); err != nil {
-		return err
-	}
 	u.state = &protocol.Snapshot{TimeMs: s.world.Now().UnixMilli(), Logs: map[string]string{}}
 	if err := u.startStubs(); err != nil {
 		return err
 	}
-	if s.initial, err = planner.PlanInitial(s.upstream.Admin, s.input, s.pods.Namespace); err != nil {
-		return err
+	namespaces := []string{u.campaign.GetNamespace(), s.pods.Namespace}
+	for _, m := range slices.Concat(u.plan.Hooks, u.plan.Workloads) {
+		namespaces = append(namespaces, m.Object.GetNamespace())
 	}
-	s.given = workload.NewGiven(s.initial, s.workload)
+	u.objects = manifest.WithNamespaces(s.input.Objects, namespaces...)
+	s.initial = u.planner().NewInitial(s.upstream.Admin, s.input)
 	if err := u.aggregateRoles(); err != nil {
 		return err
 	}
 	if err := s.snapshots.HideExisting(); err != nil {
 		return fmt.Errorf("hiding the API server's own objects: %w", err)
 	}
-	if err := s.cluster.StartManager(); err != nil {
+	return s.cluster.StartManager()
+}
+
+// planWorkload compiles the expressions and plans the steps. Both may name any kind that is installed.
+func (u *setUp) planWorkload() (err error) {
+	s := u.sandbox
+	if s.checks, err = invariant.NewChecks(u.campaign, s.kinds); err != nil {
 		return err
 	}
-	for _, stage := range []workload.Stage{workload.Prerequisites, workload.Admission, workload.Rest} {
-		if err := u.applyStage(stage); err != nil {
+	s.workload, err = u.planner().Plan(s.input.Workload)
+	return err
+}
+
+// populate creates the remaining initial objects that need no webhook.
+func (u *setUp) populate() error {
+	s := u.sandbox
+	if !u.plan.IsEmpty() { // the install has created the controller's Deployments
+		if err := u.apply(u.objects, nil); err != nil {
 			return err
 		}
-	}
-	if err := u.hideOwnPods(); err != nil {
+	} else if err := u.apply(u.objects, u.createOwnDeployments); err != nil {
+		return err
+	} else if err := u.hideOwnPods(); err != nil {
 		return err
 	}
-	certificate := map[string][]byte{"tls.crt": s.webhooks.Certificate, "tls.key": s.webhooks.Key, "ca.crt": s.authority.Certificate}
-	s.pods.UseCertificate(certificate, s.snapshots.Objects())
+	s.given = workload.NewGiven(s.initial, s.workload)
 	return u.chooseAccount()
 }
 
-func (u *setUp) applyStage(stage workload.Stage) error {
-	if err := u.sandbox.initial.ApplyStage(stage); err != nil {
+// apply creates those of the objects that are new. beforeAdmission may be nil.
+func (u *setUp) apply(objects []*manifest.Manifest, beforeAdmission func() error) error {
+	initial := u.sandbox.initial
+	if err := initial.Add(objects); err != nil {
 		return err
 	}
-	if stage == workload.Prerequisites {
-		if err := u.sandbox.pods.Create(u.sandbox.initial.CreateOptional); err != nil {
+	for _, stage := range []workload.Stage{workload.Prerequisites, workload.Admission, workload.Rest} {
+		err := initial.ApplyStage(stage)
+		if err == nil && stage == workload.Prerequisites && beforeAdmission != nil {
+			err = beforeAdmission()
+		}
+		if err != nil {
+			return err
+		}
+		if err := u.converge(); err != nil {
 			return err
 		}
 	}
-	return u.converge()
+	return nil
+}
+
+func (u *setUp) createOwnDeployments() error {
+	return u.sandbox.pods.Create(u.sandbox.initial.CreateOptional)
 }
 
 // converge runs the built-in controllers. The routes let a stub reach the application.
@@ -302,8 +348,9 @@ func (u *setUp) hideOwnPods() error {
 	if err := s.network.NameHosts(s.pods.Names(0)); err != nil {
 		return err
 	}
+	s.backends = s.pods.Adopted(false)
 	if s.network.Router != nil && s.kubelet.HasPrograms() {
-		s.network.Router.Own = s.pods.First()
+		s.network.Router.Own = s.pods.Adopted(s.cluster.HasManager()) // that program lists the Pod of each replica
 	}
 	return u.converge() // for the Endpoints
 }

@@ -9,25 +9,37 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// webhookRunTimeout is the real time that the controller gets to admit the initial objects.
-const webhookRunTimeout = time.Minute
+// setUpTimeout is the least real time that a run of the set-up gets.
+const setUpTimeout = time.Minute
 
 // webhookRun is a run without the loop, in which the controller only serves its webhooks. It implements
 // webhooks.Controller.
 type webhookRun struct{ run *run }
 
 func startForWebhooks(s *sandbox, q *protocol.OpenRequest, snapshot string) (webhooks.Controller, error) {
-	r, err := begin(s, &protocol.RunRequest{
-		Snapshot:    snapshot,
-		Command:     q.Campaign.GetProcesses()[0].Command,
-		Environment: q.Environment,
-		TimeoutMs:   webhookRunTimeout.Milliseconds(),
-		Seed:        uint64(q.Campaign.GetSeed()),
-	}, runOptions{onlyWrites: s.bootstrap.Permits})
+	r, err := begin(s, setUpRequest(q, snapshot), runOptions{onlyWrites: s.bootstrap.Permits})
 	if err != nil {
 		return nil, err
 	}
+	if err := r.awaitCompanions(s.companions.pods); err != nil { // they may serve webhooks too
+		return nil, webhookRun{r}.End(err)
+	}
 	return webhookRun{r}, nil
+}
+
+// setUpRequest describes a run that precedes the initial snapshot.
+func setUpRequest(q *protocol.OpenRequest, snapshot string) *protocol.RunRequest {
+	timeout, _ := time.ParseDuration(q.Campaign.GetTimeout())
+	request := &protocol.RunRequest{
+		Snapshot:    snapshot,
+		Environment: q.Environment,
+		TimeoutMs:   max(timeout, setUpTimeout).Milliseconds(),
+		Seed:        uint64(q.Campaign.GetSeed()),
+	}
+	if processes := q.Campaign.GetProcesses(); len(processes) > 0 {
+		request.Command = processes[0].Command
+	}
+	return request
 }
 
 func (w webhookRun) Settle() bool               { return w.run.settle() }

@@ -51,35 +51,61 @@ type Initial struct {
 	requests []*Request
 	late     []*Request
 	created  map[*manifest.Manifest]bool
+	planned  map[*manifest.Manifest]bool
+	staged   map[*Request]bool // ApplyStage has taken it
 }
 
-// PlanInitial plans the initial objects and their Namespaces, including that of the controller, which may
-// be empty.
-func (p Planner) PlanInitial(api API, input *manifest.Input, controllerNamespace string) (*Initial, error) {
-	in := &Initial{planner: p, api: api, input: input, created: map[*manifest.Manifest]bool{}}
-	for _, m := range manifest.WithNamespaces(input.Objects, p.Namespace, controllerNamespace) {
-		requests, err := p.planObject(m)
-		isCustom := !scheme.Scheme.IsGroupRegistered(m.Object.GroupVersionKind().Group)
-		switch {
-		case err == nil:
-			in.requests = append(in.requests, requests...)
-		case m.Source == manifest.InBundle && isCustom:
-			input.SkipUnserved(m)
-		case m.Source == manifest.InDirectory:
-			input.Unusable(m.Origin(), err)
-		default:
-			return nil, err
-		}
+// NewInitial returns an Initial without objects.
+func (p Planner) NewInitial(api API, input *manifest.Input) *Initial {
+	return &Initial{
+		planner: p, api: api, input: input,
+		created: map[*manifest.Manifest]bool{}, planned: map[*manifest.Manifest]bool{}, staged: map[*Request]bool{},
 	}
-	return in, nil
 }
 
-// ApplyStage makes the requests of a stage, and adds those that need the controller's webhooks to Late.
-func (in *Initial) ApplyStage(stage Stage) error {
-	for _, q := range in.requests {
-		if q.stage() != stage {
+// Add plans those of the objects that it has not seen before.
+func (in *Initial) Add(objects []*manifest.Manifest) error {
+	for _, m := range objects {
+		if in.planned[m] {
 			continue
 		}
+		in.planned[m] = true
+		requests, err := in.plan(m)
+		if err != nil {
+			return err
+		}
+		in.requests = append(in.requests, requests...)
+	}
+	return nil
+}
+
+// plan returns no request for an object that it skips.
+func (in *Initial) plan(m *manifest.Manifest) ([]*Request, error) {
+	requests, err := in.planner.planObject(m)
+	switch {
+	case err == nil:
+	case m.Source == manifest.InBundle && IsCustom(m):
+		in.input.SkipUnserved(m)
+	case m.Source == manifest.InDirectory:
+		in.input.Unusable(m.Origin(), err)
+	default:
+		return nil, err
+	}
+	return requests, nil
+}
+
+// IsCustom reports whether the kind of an object needs a CRD.
+func IsCustom(m *manifest.Manifest) bool {
+	return !scheme.Scheme.IsGroupRegistered(m.Object.GroupVersionKind().Group)
+}
+
+// ApplyStage makes the new requests of a stage, and adds those that need the controller's webhooks to Late.
+func (in *Initial) ApplyStage(stage Stage) error {
+	for _, q := range in.requests {
+		if q.stage() != stage || in.staged[q] {
+			continue
+		}
+		in.staged[q] = true
 		if in.isStatusOfLate(q) {
 			in.late = append(in.late, q)
 			continue
@@ -113,7 +139,7 @@ func (in *Initial) Apply(q *Request) error {
 	case err != nil:
 		return err
 	case webhooks.IsUnavailable(code, response):
-		return webhooks.UnavailableError(q.origin + ": " + apiserver.ErrorMessage(response))
+		return q.unavailable(response)
 	case code < http.StatusBadRequest:
 		in.created[q.source] = true
 	case q.source.Source == manifest.InDirectory && !isStatus:
@@ -122,6 +148,30 @@ func (in *Initial) Apply(q *Request) error {
 		return q.rejection(response)
 	}
 	return nil
+}
+
+// Create applies an object of the bundle that is not among the initial ones. It returns the stored object, or nil if
+// its kind is not served. Its errors are those of Apply.
+func (in *Initial) Create(m *manifest.Manifest) (*unstructured.Unstructured, error) {
+	requests, err := in.plan(m)
+	if len(requests) == 0 {
+		return nil, err
+	}
+	q, created := requests[0], &unstructured.Unstructured{}
+	code, response, err := q.Send(in.api)
+	switch {
+	case err != nil:
+		return nil, err
+	case webhooks.IsUnavailable(code, response):
+		return nil, q.unavailable(response)
+	case code >= http.StatusBadRequest:
+		return nil, q.rejection(response)
+	}
+	return created, created.UnmarshalJSON(response)
+}
+
+func (q *Request) unavailable(response []byte) error {
+	return webhooks.UnavailableError(q.origin + ": " + apiserver.ErrorMessage(response))
 }
 
 // CreateOptional creates an object that is not among the initial ones. It returns its UID, or "" if the

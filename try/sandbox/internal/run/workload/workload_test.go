@@ -273,8 +273,8 @@ data: {%s}`
 
 func applyInitial(t *testing.T, path string, files map[string]string, s *server) (*Initial, error) {
 	_, input := fake.Input(t, fmt.Sprintf("campaign {apply: %q}", path), files)
-	in, err := planner.PlanInitial(s.send, input, "")
-	fake.Check(t, err)
+	in := planner.NewInitial(s.send, input)
+	fake.Check(t, in.Add(manifest.WithNamespaces(input.Objects, planner.Namespace)))
 	for _, stage := range []Stage{Prerequisites, Admission, Rest} {
 		if err := in.ApplyStage(stage); err != nil {
 			return in, err

@@ -1,0 +1,224 @@
+package sandbox
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/install"
+	"stopgap.dev/sandbox/internal/run/manifest"
+)
+
+// These methods let the time of an install pass. While it is stuck, they give it more and more help.
+
+const (
+	// installLimit is the virtual time that each step of an install may take.
+	installLimit = 10 * time.Minute
+	// quietPeriod is the time without a change after which the bundle's programs are done or stuck. It exceeds
+	// the period of a simulated Pod, and the usual wait for a leader's lock.
+	quietPeriod = 20 * time.Second
+)
+
+// controllerState follows the controller, which runs only if the install needs it.
+type controllerState struct {
+	phase      controllerPhase
+	wasBlocked bool // one of its writes got no response
+}
+
+type controllerPhase int
+
+const (
+	absent     controllerPhase = iota
+	created                    // its Deployments exist
+	adopted                    // their Pods are hidden
+	restricted                 // it runs, but may only install a certificate
+	unrestricted
+)
+
+// awaited is a hook or another workload of the bundle.
+type awaited struct {
+	manifest      *manifest.Manifest
+	uid           types.UID
+	progress      install.Progress
+	isIndependent bool   // it was done before the controller started
+	problem       string // the last one of its Pods, which may be gone
+}
+
+func (a *awaited) podsIn(objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+	return slices.DeleteFunc(deployment.WithDependents(objects, a.uid), func(o *unstructured.Unstructured) bool { return !controllers.IsPod(o) })
+}
+
+// await returns an input error unless all the workloads get done.
+func (in *installer) await(all ...*awaited) error {
+	is := func(progress install.Progress) func(*awaited) bool {
+		return func(a *awaited) bool { return a.progress == progress }
+	}
+	_, err := in.workUntil(func() bool {
+		for _, one := range all {
+			in.follow(one)
+		}
+		return slices.ContainsFunc(all, is(install.Failed)) || !slices.ContainsFunc(all, is(install.Waiting))
+	})
+	if at := slices.IndexFunc(all, is(install.Failed)); at >= 0 {
+		return in.notInstalled(all[at], "has failed")
+	}
+	if at := slices.IndexFunc(all, is(install.Waiting)); at >= 0 && err == nil {
+		return in.notInstalled(all[at], fmt.Sprintf("is not ready after %d minutes", installLimit/time.Minute))
+	}
+	return err
+}
+
+// follow updates the progress of a workload. A Job may be deleted as soon as it has ended.
+func (in *installer) follow(a *awaited) {
+	s := in.sandbox
+	objects := s.snapshots.Objects()
+	at := slices.IndexFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetUID() == a.uid })
+	if at < 0 {
+		return
+	}
+	a.progress = install.ProgressOf(objects[at])
+	if in.controller.phase < restricted {
+		a.isIndependent = a.progress == install.Done
+	}
+	if a.progress == install.Done {
+		return
+	}
+	stored := controllers.Obstacles(objects)
+	for _, o := range deployment.WithDependents(objects, a.uid) {
+		problem := cmp.Or(s.kubelet.Obstacle(o.GetUID()), stored[o.GetUID()]).GetMessage()
+		if controllers.IsPod(o) {
+			log := func(container string) []byte { return s.kubelet.Log(o, container, false) }
+			problem = cmp.Or(install.FailedContainer(o, log), problem)
+		}
+		if problem != "" {
+			a.problem = fmt.Sprintf("%s %s/%s: %s", o.GetKind(), o.GetNamespace(), o.GetName(), problem)
+		}
+	}
+}
+
+func (in *installer) notInstalled(a *awaited, outcome string) error {
+	message := fmt.Sprintf("the bundle's %s %s", a.manifest.Title(), outcome)
+	if problem := cmp.Or(a.problem, in.run.errors.BlockedWrite().GetMessage()); problem != "" {
+		message += ": " + problem
+	}
+	if replicas := in.run.replicas.All(); len(replicas) > 0 && replicas[0].Process.Exited() {
+		message += fmt.Sprintf("\n  the controller has exited with code %d: %s", replicas[0].Process.ExitCode(), replicas[0].Output.LastLine())
+	}
+	for _, note := range in.sandbox.installNotes {
+		message += "\n  " + note
+	}
+	return protocol.InputErrorf("%s\n  to install without it, add %s to `install.skip`", message, a.manifest.Title())
+}
+
+// workUntil runs the cluster until done holds, or for installLimit. It helps whenever the cluster is quiet.
+func (in *installer) workUntil(done func() bool) (isDone bool, err error) {
+	for end := in.run.Now().Add(installLimit); in.run.Now().Before(end); {
+		if _, err := in.sandbox.snapshots.Refresh(); err != nil {
+			return false, err
+		}
+		if done() {
+			return true, nil
+		}
+		if in.isQuiet() {
+			in.lastStep = in.run.Now()
+			err = in.help()
+		}
+		if err = cmp.Or(err, in.work()); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// awaitQuiet lets the programs finish what they have begun, such as injecting a certificate. They need not end.
+func (in *installer) awaitQuiet() error {
+	for end := in.run.Now().Add(6 * quietPeriod); !in.isQuiet() && in.run.Now().Before(end); {
+		if err := in.work(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (in *installer) isQuiet() bool {
+	since := in.run.Now().Add(-quietPeriod)
+	return in.lastStep.Before(since) && in.run.tracker.LastChange(in.run.Now()).Before(since)
+}
+
+// work takes one action in the idle system, or else lets a second pass. A controller that keeps exiting is left to
+// the reference run, which explains that better.
+func (in *installer) work() error {
+	r := in.run
+	if !r.settle() {
+		return in.failure()
+	}
+	if _, err := r.replicas.Supervise(); err != nil {
+		return err
+	}
+	if !r.stubs.Supervise() && !r.fireShortTimer() && !r.builtIn.Step() {
+		r.journal.Idle()
+		r.advance(time.Second)
+	}
+	return nil
+}
+
+// help takes the mildest measure that is left. Thus a Secret gets a certificate only if no program provides it.
+func (in *installer) help() error {
+	s, c := in.sandbox, &in.controller
+	mayStart := c.phase == created || c.phase == adopted
+	if mayStart && !s.pods.ArePending(s.snapshots.Objects()) {
+		return in.startController()
+	}
+	if c.phase == restricted && c.wasBlocked {
+		c.phase = unrestricted
+		s.installNotes = append(s.installNotes, "the install needs the controller's writes, so no fault hits those of its first start")
+		return in.run.replicas.RestartNow(in.run.replicas.All()[0])
+	}
+	if hasFilled, err := in.fillUnprovided(); hasFilled || err != nil || !mayStart {
+		return err
+	}
+	return in.startController()
+}
+
+func (in *installer) fillUnprovided() (hasFilled bool, err error) {
+	filled, err := in.fillSecrets(func(types.NamespacedName) bool { return true })
+	for _, name := range filled {
+		in.sandbox.installNotes = append(in.sandbox.installNotes, fmt.Sprintf("nothing provides the Secret %s, so it gets a certificate", name))
+	}
+	return len(filled) > 0, err
+}
+
+// adoptController hides the controller's Pods, unless they are hidden.
+func (in *installer) adoptController() error {
+	if in.controller.phase >= adopted {
+		return nil
+	}
+	in.controller.phase = adopted
+	if err := cmp.Or(in.converge(), in.hideOwnPods(), in.chooseAccount()); err != nil {
+		return err
+	}
+	in.run.journal.Skip(in.sandbox.snapshots.ByKey())
+	return nil
+}
+
+func (in *installer) startController() error {
+	if err := in.adoptController(); err != nil || in.controller.phase > adopted || len(in.run.request.Command) == 0 {
+		return err
+	}
+	in.controller.phase, in.lastStep = restricted, in.run.Now()
+	return in.run.replicas.Add()
+}
+
+// permits implements runOptions.onlyWrites. The first run must make the controller's writes, where faults can hit them.
+func (in *installer) permits(resource, namespace, name string) bool {
+	isPermitted := in.controller.phase == unrestricted || in.sandbox.bootstrap.InstallsCertificate(resource, namespace, name)
+	in.controller.wasBlocked = in.controller.wasBlocked || !isPermitted
+	return isPermitted
+}
