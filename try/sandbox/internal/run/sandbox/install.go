@@ -89,7 +89,7 @@ func (in *installer) takeSteps() error {
 		func() error { return in.await(in.workloads...) },
 		func() error { return in.runHooks(manifest.PostInstall) },
 		in.awaitQuiet,
-		in.adoptController,
+		in.stopController,
 	}
 	for _, step := range steps {
 		in.run.watchdog.Reset(in.run.timeout())

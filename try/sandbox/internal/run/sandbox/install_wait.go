@@ -11,9 +11,11 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/observe/journal"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/run/install"
 	"stopgap.dev/sandbox/internal/run/manifest"
+	"stopgap.dev/sandbox/internal/run/workload"
 )
 
 // These methods let the time of an install pass. While it is stuck, they give it more and more help.
@@ -29,7 +31,8 @@ const (
 // controllerState follows the controller, which runs only if the install needs it.
 type controllerState struct {
 	phase      controllerPhase
-	wasBlocked bool // one of its writes got no response
+	wasBlocked bool            // one of its writes got no response
+	found      journal.Objects // at its start
 }
 
 type controllerPhase int
@@ -212,8 +215,27 @@ func (in *installer) startController() error {
 	if err := in.adoptController(); err != nil || in.controller.phase > adopted || len(in.run.request.Command) == 0 {
 		return err
 	}
-	in.controller.phase, in.lastStep = restricted, in.run.Now()
+	in.controller.phase, in.controller.found, in.lastStep = restricted, in.sandbox.snapshots.ByKey(), in.run.Now()
 	return in.run.replicas.Add()
+}
+
+// stopController also deletes the leader's locks that it has created, for which each run would have to wait.
+func (in *installer) stopController() error {
+	s := in.sandbox
+	if err := in.adoptController(); err != nil || in.controller.phase == adopted {
+		return err
+	}
+	in.run.replicas.All()[0].Process.Kill()
+	objects := s.snapshots.ByKey()
+	for _, key := range in.run.journal.LockKeys() {
+		if in.controller.found[key] != nil || objects[key] == nil {
+			continue
+		}
+		if _, _, err := workload.Deletion(s.kinds, objects[key]).Send(s.upstream.Admin); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // permits implements runOptions.onlyWrites. The first run must make the controller's writes, where faults can hit them.
