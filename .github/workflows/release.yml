@@ -15,6 +15,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: grep -F "kVersion[] = \"${GITHUB_REF_NAME#v}\"" base/version.h
       - run: .ci/run
+      - run: ./tools/test --nightly=tests tests/tools/package_test.py
       - run: tools/release/package && sha256sum stopgap-*.tar.gz >SHA256SUMS
       - uses: actions/upload-artifact@v7
         with:

@@ -210,6 +210,7 @@ def test_a_counterexample_of_a_users_own_file_replays(gate):
     assert "no-run-is-forgotten" in gate.run(1, "replay", schedule)
 
 
+@pytest.mark.nightly(stage="assumptions")
 def test_endless_rejections_violate_no_guarantee(gate):
     gate.run(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")
     violated = {one["property"] for scenario in result_of(gate)["gate"]["scenarios"]

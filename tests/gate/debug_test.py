@@ -8,7 +8,8 @@ import pytest
 
 from support import TREE
 
-pytestmark = pytest.mark.installs("gdb")
+# They need a second, unoptimized build of lifecycle/.
+pytestmark = [pytest.mark.nightly, pytest.mark.installs("gdb")]
 
 
 @pytest.fixture

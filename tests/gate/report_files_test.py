@@ -148,6 +148,7 @@ class TestPage:
         assert {url for url in urls if not url.startswith("file://")} == set()
         assert browser.load_cpu_seconds(page) < 1
 
+    @pytest.mark.nightly
     def test_keys_choose_a_step_and_the_address_names_it(self, page):
         page.execute_script("location.hash = '#cause-1/step-0'")
         time.sleep(0.2)
@@ -157,12 +158,14 @@ class TestPage:
         self.press(page, browser.ARROW_UP)
         assert self.address(page) == "cause-1/step-1"
 
+    @pytest.mark.nightly
     def test_keys_work_after_a_click_on_a_button(self, page):
         page.execute_script("choose('cause-1', 0, false)")
         page.find_element("xpath", "//button[starts-with(., 'Copy')]").click()
         self.press(page, browser.ARROW_DOWN)
         assert self.address(page) == "cause-1/step-1"
 
+    @pytest.mark.nightly
     def test_keys_scroll_after_the_jump_to_the_matrix(self, page):
         page.execute_script("choose('cause-1', 0, false)")
         page.find_element("css selector", "#to-matrix button").click()
@@ -180,6 +183,7 @@ class TestPage:
         chromium.find_element("css selector", "#checks summary").click()
         assert "had already been applied" in chromium.find_element("id", "checks").text
 
+    @pytest.mark.nightly
     def test_a_phone_shows_all_guarantees(self, gate, chromium):
         gate.report(0, "gate schema-always --faults-max 1 --html r.html")
         browser.page_width(chromium, 390)
@@ -189,6 +193,7 @@ class TestPage:
             return table.scrollHeight <= table.clientHeight""")
         browser.page_width(chromium, 1400)
 
+    @pytest.mark.nightly
     def test_a_link_and_a_key_bring_the_step_into_view(self, gate, chromium):
         def is_in_view():
             return chromium.execute_script("""
@@ -206,6 +211,7 @@ class TestPage:
         assert is_in_view()
         browser.page_width(chromium, 1400)
 
+    @pytest.mark.nightly
     def test_a_phone_shows_each_step_with_its_panes(self, gate, chromium):
         gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
         browser.page_width(chromium, 390)
@@ -215,6 +221,7 @@ class TestPage:
             assert browser.shows_step_with_panes(chromium), self.address(chromium)
         browser.page_width(chromium, 1400)
 
+    @pytest.mark.nightly
     def test_a_step_and_its_crash_points_use_the_same_words(self, gate, chromium):
         gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")
@@ -223,6 +230,7 @@ class TestPage:
             assert does in chromium.find_element("id", f"step-{step}").text
             assert does in chromium.find_element("css selector", "button.stop").text
 
+    @pytest.mark.nightly
     def test_the_ground_truth_shows_repeated_sql(self, gate, chromium):
         gate.report(1, "gate schema-job-deleted --exchange mark,create --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")
@@ -235,6 +243,7 @@ class TestPage:
         (1, "--exchange mark,create", "the steps mark and create were exchanged", "has failed"),
         (0, "--drop-assumption clocks-agree", "clocks-agree was dropped", "has passed"),
         (0, "", "", "has passed")])
+    @pytest.mark.nightly
     def test_says_what_was_altered_and_what_the_verdict_means(self, gate, chromium, code, flags,
                                                               altered, meaning):
         gate.report(code, f"gate schema-always --faults-max 1 {flags} --html r.html")
@@ -243,13 +252,16 @@ class TestPage:
         assert altered in shown and bool(shown) == bool(altered)
         assert meaning in chromium.find_element("id", "meaning").text
 
+    @pytest.mark.nightly
     def test_marks_the_violation(self, page):
         assert page.find_elements("css selector", ".row.violation")
 
+    @pytest.mark.nightly
     def test_the_matrix_marks_the_stop_of_the_violation(self, page):
         assert browser.matrix_cell(page, "job-created", "stop after").text == "violation 1"
         assert re.search(r"^\? \d+$", browser.matrix_cell(page, "job-created", "stop before").text)
 
+    @pytest.mark.nightly
     def test_the_step_and_the_matrix_agree_on_the_stop(self, page):
         stops = {one.text: one.value_of_css_property("border-left-color")
                  for one in page.find_elements("css selector", "button.stop")}
@@ -260,6 +272,7 @@ class TestPage:
         grey = page.find_element("css selector", ".pane").value_of_css_property("border-left-color")
         assert set(stops.values()) <= {failed.value_of_css_property("color"), grey}, stops
 
+    @pytest.mark.nightly
     def test_tells_the_story_of_the_text(self, page, failing):
         story = " ".join(failing.output.split())
         shown = [one.text for one in page.find_elements("css selector", ".row .injected")]
@@ -268,6 +281,7 @@ class TestPage:
         assert [one.replace("violation:", "VIOLATION") in story for one in violations] == [True], (
             violations, story)
 
+    @pytest.mark.nightly
     def test_an_expected_error_is_not_red(self, gate, chromium):
         gate.report(1, "gate schema-always --exchange mark,create --faults-max 1 --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")
@@ -276,15 +290,18 @@ class TestPage:
         red = chromium.find_element("css selector", ".row .message").value_of_css_property("color")
         assert error.value_of_css_property("color") != red
 
+    @pytest.mark.nightly
     def test_the_matrix_counts_api_faults(self, page):
         assert re.search(r"^\? \d+$", browser.matrix_cell(page, "dispatch-mark", "conflict").text)
 
+    @pytest.mark.nightly
     def test_says_what_a_guarantee_depends_on(self, gate, chromium):
         gate.report(0, "gate schema-second-pod --html r.html")
         chromium.get(f"file://{gate.directory}/r.html")
         text = chromium.find_element("id", "guarantees").text
         assert re.search(r"holds no SQL is applied twice .*job-runs-once \(\d+ excused\)", text)
 
+    @pytest.mark.nightly
     def test_shows_masked_fields(self, page, failing):
         with open(failing.directory / "gate.html", encoding="utf-8") as file:
             text = file.read().replace(
@@ -295,6 +312,7 @@ class TestPage:
         page.get(f"file://{masked}")
         assert "Secret data.a" in page.find_element("id", "notices").text
 
+    @pytest.mark.nightly
     def test_fits_a_phone(self, page):
         for width in (360, 1400):
             assert browser.page_width(page, width) <= width

@@ -88,16 +88,19 @@ def assert_waits_and_resolves_again(history, error):
 
 
 @pytest.mark.parametrize("kind", FAMILIES)
+@pytest.mark.nightly(stage="operator")
 def test_an_unreachable_database_is_reported_and_tried_again(steps, kind):
     assert_waits_and_resolves_again(steps.seen["statuses while unreachable"][kind],
                                     "database is unreachable: .*not currently accepting")
 
 
+@pytest.mark.nightly(stage="operator")
 def test_nothing_changes_without_an_approval(steps):
     assert {one["phase"] for one in statuses(steps, "planned")} == {"AwaitingApproval"}
     assert steps.seen["planned"]["columns"] == []
 
 
+@pytest.mark.nightly(stage="operator")
 def test_each_approved_family_changes_the_database(steps):
     assert {one["phase"] for one in statuses(steps, "approved")} == {"InSync"}
     assert steps.seen["approved"]["columns"] == [
@@ -107,6 +110,7 @@ def test_each_approved_family_changes_the_database(steps):
 @pytest.mark.parametrize("kind, error", [
     ("PtahMigration", "SQLSTATE 42P01"),  # undefined_table
     ("PtahSchema", "SQLSTATE 42701")])  # duplicate_column
+@pytest.mark.nightly(stage="operator")
 def test_a_failing_release_shows_its_error_and_is_never_ready(steps, kind, error):
     before, *history = steps.seen["statuses while failing"][kind]
     assert (before["observedGeneration"], is_ready(before)) == (1, True)
@@ -119,16 +123,19 @@ def test_a_failing_release_shows_its_error_and_is_never_ready(steps, kind, error
 
 
 @pytest.mark.parametrize("kind", FAMILIES)
+@pytest.mark.nightly(stage="operator")
 def test_a_failing_release_waits_and_is_then_resolved_again(steps, kind):
     assert_waits_and_resolves_again(steps.seen["statuses while failing"][kind], "SQLSTATE")
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_dirty_row_blocks_the_correction(steps):
     conditions = steps.seen["dirty"]["PtahMigration"]["status"]["conditions"]
     blocked = next(one for one in conditions if one["type"] == "Blocked")
     assert (blocked["status"], blocked["reason"]) == ("True", "HistoryDirty")
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_correction_under_the_same_tag_ends_ready(steps):
     assert [is_ready(one) for one in statuses(steps, "corrected")] == [True, True]
     assert steps.seen["corrected"]["columns"] == [
@@ -136,6 +143,7 @@ def test_a_correction_under_the_same_tag_ends_ready(steps):
         "orders.id", "orders.note", "orders.total"]
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_half_applied_file_needs_a_person_before_its_correction_runs(steps):
     waiting, done = steps.seen["half applied"], steps.seen["acknowledged"]
     status = waiting["PtahMigration"]["status"]
@@ -145,6 +153,7 @@ def test_a_half_applied_file_needs_a_person_before_its_correction_runs(steps):
     assert done["rows"] == ["1", "2"]
 
 
+@pytest.mark.nightly(stage="operator")
 def test_an_apply_without_effect_runs_once(steps):
     history = steps.seen["statuses without effect"]
     claims = {one["activeOperation"]["id"]: one["activeOperation"]["type"]
@@ -156,6 +165,7 @@ def test_an_apply_without_effect_runs_once(steps):
     assert is_ready(steps.seen["repaired"]["PtahSchema"]["status"])
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_missing_secret_is_named_until_it_exists(steps):
     for status in statuses(steps, "secret missing"):
         messages = [one.get("message", "") for one in status["conditions"]]
@@ -164,6 +174,7 @@ def test_a_missing_secret_is_named_until_it_exists(steps):
     assert [is_ready(one) for one in statuses(steps, "secret created")] == [True, True]
 
 
+@pytest.mark.nightly(stage="operator")
 def test_each_invariant_holds_for_the_operator_and_can_fail(steps):
     start = [write.get("name") for write in steps.writes].index("violations-follow")
     own, planted = ({one["invariant"] for write in part for one in write.get("violations", [])}

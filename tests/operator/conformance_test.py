@@ -1,7 +1,7 @@
 """Tests `stopgap replay --live` with kube-apiserver and PostgreSQL.
 
-The full tier replays a sample of the table, and systems that must not agree. The nightly tests keep
-each schedule that does not agree in schedules/conformance.
+The full tier replays one crash. The nightly tests of the table and of random runs keep each
+schedule that does not agree in schedules/conformance.
 """
 
 import os
@@ -97,6 +97,7 @@ def assert_ends(result, code, *patterns):
         assert re.search(pattern, result[1])
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_schema_recovers_from_a_crash_after_the_mark(live):
     assert_ends(
         live.replay(live.crash("schema-approved", "after", "dispatch-mark")),
@@ -110,12 +111,14 @@ def test_a_migration_adopts_its_job_after_a_crash(live):
 
 
 @pytest.mark.parametrize("scenario", ("schema-second-apply", "migration-second-apply-approved"))
+@pytest.mark.nightly(stage="conformance")
 def test_a_second_release_recovers_from_a_crash(live, scenario):
     assert_ends(
         live.replay(live.crash(scenario, "after", "job-created")),
         0, AGREES, "1 crash")
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_manager_that_creates_before_it_marks_diverges(live):
     ptah = live.replacing("ptah-manager", "ptah-manager-exchanged")
     assert_ends(
@@ -130,6 +133,7 @@ def witness(live, scenario, *goals):
     return next(saved.glob("*.schedule"))
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_foreground_deletion_agrees(live):
     schedule = witness(live, "migration-deleted-foreground", "step start",
                        "act delete-foreground", "step collect", "step run",
@@ -137,12 +141,14 @@ def test_a_foreground_deletion_agrees(live):
     assert_ends(live.replay(schedule), 0, AGREES)
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_an_orphaning_deletion_agrees(live):
     schedule = witness(live, "schema-deleted-orphan", "step start", "act delete-orphan",
                        "step collect", "step run")
     assert_ends(live.replay(schedule), 0, AGREES)
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_runner_that_repeats_its_statements_diverges(live):
     # A second run would refuse the stale plan, so psql repeats the statements in the ledger.
     sql = f"'{example.HERE}/database' sql"
@@ -154,6 +160,7 @@ def test_a_runner_that_repeats_its_statements_diverges(live):
         125, r"DIVERGENCE at step \d+: run pod/", "live .* c2:integer.*ran twice")
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_failing_migration_agrees(live):
     saved = live.directory / "failing"
     live.run("witness", "migration-second-file-half-done", "outcome Partial",
@@ -161,6 +168,7 @@ def test_a_failing_migration_agrees(live):
     assert_ends(live.replay(next(saved.glob("*.schedule"))), 0, AGREES)
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_resource_with_every_optional_field_agrees(live):
     saved = live.directory / "full"
     live.run("witness", "migration-full-spec-from-start", "phase Verifying",
@@ -168,6 +176,7 @@ def test_a_resource_with_every_optional_field_agrees(live):
     assert_ends(live.replay(next(saved.glob("*.schedule"))), 0, AGREES)
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_manager_that_may_not_read_logs_diverges(live):
     source = live.directory / "source"
     shutil.copytree(TREE / "operator/config", source / "operator/config")
@@ -180,6 +189,7 @@ def test_a_manager_that_may_not_read_logs_diverges(live):
                     source=source), 125, "DIVERGENCE at setup: pass")
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_violation_of_the_gate_happens_live(live):
     saved = live.directory / "violations"
     live.run("gate", "migration-always", "--exchange", "mark,create", "--faults-max", "1",
@@ -187,6 +197,7 @@ def test_a_violation_of_the_gate_happens_live(live):
     assert_ends(live.replay(saved / "latest/1.schedule"), 1, "violated: ", AGREES)
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_step_that_cannot_be_done_is_reported(live):
     saved = live.directory / "witness"
     live.run("witness", "migration-node-lost", "step node", "--schedule-dir", saved)
@@ -194,6 +205,7 @@ def test_a_step_that_cannot_be_done_is_reported(live):
                 r"NOT DONE at step \d+: .*\n  there are no real nodes", "live: incomplete")
 
 
+@pytest.mark.nightly(stage="conformance")
 def test_a_run_after_the_deletion_of_its_volume_is_not_done(live, directory):
     live.run("witness", "schema-plan-deleted-forever", "step start", "act delete-plan",
              "step collect", "step run", "--schedule-dir", directory)

@@ -96,6 +96,7 @@ def test_the_page_has_these_commands():
 @pytest.mark.parametrize("text, mode, timing", (
     (SLOW_INSERT, "none", "NOT DEFERRABLE"), (SLOW_COMMIT, "file", "INITIALLY DEFERRED")),
     ids=("statement", "commit"))
+@pytest.mark.nightly(stage="operator")
 def test_sql_that_commits_after_a_kill_is_not_repeated(runner, text, mode, timing):
     (runner.artifact / "added.table").write_text("id int")
     runner.settings["exclude"] = "orders\ngate"
@@ -120,6 +121,7 @@ def test_sql_that_commits_after_a_kill_is_not_repeated(runner, text, mode, timin
     assert orders() == 1
 
 
+@pytest.mark.nightly(stage="operator")
 def test_an_apply_that_gets_the_lock_after_its_deadline_starts_nothing(runner):
     runner.approve(FIRST)
     with psql_session() as ask:
@@ -135,6 +137,7 @@ def test_an_apply_that_gets_the_lock_after_its_deadline_starts_nothing(runner):
     assert (frame["childExitCode"], "mutationStarted" in frame, tables()) == (-1, False, [])
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_file_runs_again_after_its_session_is_ended(runner):
     kill_during_slow_statement(runner, SLOW_INSERT, "none", "NOT DEFERRABLE")
     with psql_session() as ask:
@@ -149,6 +152,7 @@ def test_a_file_runs_again_after_its_session_is_ended(runner):
     assert orders() == 1
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_corrected_file_that_was_completed_by_hand_counts_as_applied(runner):
     sql("CREATE TABLE orders (n int)")
     runner.settings["transaction_mode"] = "none"
@@ -165,6 +169,7 @@ def test_a_corrected_file_that_was_completed_by_hand_counts_as_applied(runner):
     assert orders() == 2
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_unique_index_holds_after_the_repair_of_its_failed_build(runner):
     sql("CREATE TABLE orders (n int); INSERT INTO orders VALUES (1), (1)")
     runner.settings["transaction_mode"] = "none"
@@ -183,6 +188,7 @@ def test_a_unique_index_holds_after_the_repair_of_its_failed_build(runner):
     assert orders() == 0
 
 
+@pytest.mark.nightly(stage="operator")
 def test_a_reading_leaves_a_concurrent_index_valid(runner):
     sql("CREATE TABLE orders (n int)")
     runner.approve("CREATE INDEX CONCURRENTLY by_n ON orders (n)")
@@ -245,6 +251,7 @@ def simulated_states():
 
 
 @pytest.mark.parametrize("mode", ("file", "none"))
+@pytest.mark.nightly(stage="operator")
 def test_each_interruption_leaves_a_state_that_the_simulator_reaches(runner, mode):
     runner.settings["transaction_mode"] = mode
     runner.approve("INSERT INTO orders VALUES (1); INSERT INTO orders VALUES (2)")

@@ -9,7 +9,8 @@ import pytest
 from support.programs import running, wait_until
 from support.runner import DATABASE, FIRST, SLOW, after, digest, sleepers, sql, tables
 
-pytestmark = [pytest.mark.installs("ptah"), pytest.mark.xdist_group("runner")]
+pytestmark = [pytest.mark.installs("ptah"), pytest.mark.xdist_group("runner"),
+              pytest.mark.nightly(stage="operator")]
 
 
 def test_an_artifact_is_addressed_by_its_content(runner):

@@ -15,7 +15,8 @@ import pytest
 from support.programs import running, wait_until
 from support.runner import DATABASE, FIRST, after, digest, sleepers, sql, tables
 
-pytestmark = [pytest.mark.installs("ptah", "full-test"), pytest.mark.xdist_group("session")]
+pytestmark = [pytest.mark.installs("ptah", "full-test"), pytest.mark.xdist_group("session"),
+              pytest.mark.nightly(stage="operator")]
 
 SOCKET = ".s.PGSQL.5432"
 REPLICATION = ("-c", "wal_level=replica", "-c", "max_wal_senders=10")

@@ -101,6 +101,7 @@ def test_memory_includes_descendants():
 
 
 @pytest.mark.usefixtures("shared_sandbox")
+@pytest.mark.nightly
 def test_a_real_campaign_ends_as_its_row_expects(stopgap_program, try_program, monkeypatch):
     monkeypatch.setenv("STOPGAP_ROOT", str(TREE))
     monkeypatch.setenv("STOPGAP_TRY", try_program)

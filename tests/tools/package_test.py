@@ -58,6 +58,7 @@ def test_has_the_notices_of_its_libraries(root):
 
 @pytest.mark.installs("postgres")
 @pytest.mark.usefixtures("namespaces")
+@pytest.mark.nightly
 def test_the_recipe_for_postgres_works_without_root(root, directory):
     assert (root / "recipes/postgres/serve.sh").exists()
     try_setup.give(directory, try_setup.NOBODY)
@@ -83,6 +84,7 @@ def in_empty_root(root, arguments):
 
 
 @pytest.mark.usefixtures("namespaces")
+@pytest.mark.nightly
 def test_try_runs_in_an_empty_root(root):
     for directory in ("dev", "proc", "tmp"):
         (root / directory).mkdir()

@@ -200,6 +200,7 @@ class TestSelection:
             assert re.findall(r"left to \./tools/(.*?):", run_tests(host, *arguments).out) == others
 
 
+@pytest.mark.nightly
 class TestSetUp:
     def test_by_default_only_apt_and_pytest_are_needed(self, host):
         run_tests(host)

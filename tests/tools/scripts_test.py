@@ -79,6 +79,7 @@ class TestComponent:
         assert not os.path.exists(self.server(host))
 
 
+@pytest.mark.nightly
 class TestPrefetch:
     def test_the_sandbox_is_downloaded_while_try_compiles(self, host):
         # Each side fails unless the other one starts before it ends.
@@ -378,6 +379,7 @@ class TestInstall:
         assert not os.path.exists(os.path.join(host.clone, ".stopgap/go"))
 
 
+@pytest.mark.nightly
 class TestConda:
     @pytest.fixture(autouse=True)
     def set_up(self, host):
@@ -470,6 +472,7 @@ class TestBuildGo:
         assert "downloading" not in run.err
 
 
+@pytest.mark.nightly
 class TestAction:
     """Runs the script behind action.yml against a release in a directory."""
 
@@ -498,6 +501,7 @@ class TestAction:
         assert host.calls("elsewhere/into/stopgap") == []
 
 
+@pytest.mark.nightly
 class TestFreshDebian:
     """Covers the set-up. Only tools/nightly enters a real system."""
 
@@ -554,6 +558,7 @@ class TestNightly:
                        '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(host.clone, name), 0o755)
 
+    @pytest.mark.nightly
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self, host):
         run = host.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
         stages = host.run_script("tools/nightly", "--list").out.split()

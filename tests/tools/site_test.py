@@ -54,6 +54,7 @@ def test_the_site_has_a_real_report_of_each_program(site):
 
 
 @pytest.mark.installs("full-test")
+@pytest.mark.nightly
 class TestInABrowser:
     @pytest.mark.parametrize("query", ["", "?highlight=sandbox%20state%20claim%20search"])
     def test_diagrams_are_drawn_also_after_a_search(self, visit, query):

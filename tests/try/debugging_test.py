@@ -62,6 +62,7 @@ def test_the_page_opens_at_the_fault_and_shows_both_runs(page):
         assert "Job default/backup-* is created" in pane
 
 
+@pytest.mark.nightly
 def test_the_failing_runs_value_has_the_colour_of_an_error(page):
     colours = page.execute_script("""
             const cause = structuredClone(findings[0]);
@@ -73,6 +74,7 @@ def test_the_failing_runs_value_has_the_colour_of_an_error(page):
     assert [colour == colours[2] for colour in colours[:2]] == [False, True]
 
 
+@pytest.mark.nightly
 def test_equal_steps_are_folded_until_one_is_selected(page):
     page.execute_script("""
             const runs = findings[0].comparison, end = runs.rows.at(-1);
@@ -85,12 +87,14 @@ def test_equal_steps_are_folded_until_one_is_selected(page):
     assert (hidden >= 4, len(texts(page, ".row"))) == (True, before + hidden)
 
 
+@pytest.mark.nightly
 def test_a_step_that_does_something_else_is_never_folded(page):
     twice, = (text for text in texts(page, ".row > .unlike") if text.count("create Pod") == 2)
     assert "create Pod default/backup-*-*, create Pod default/backup-*2-*" in twice or (
         "create Pod default/backup-*2-*, create Pod default/backup-*-*" in twice)
 
 
+@pytest.mark.nightly
 def test_each_job_has_one_name_in_all_steps(page, campaign):
     failing = campaign.bug["comparison"]["failing"]
     rows = [row["failing"] for row in campaign.bug["comparison"]["rows"]]
@@ -105,6 +109,7 @@ def test_each_job_has_one_name_in_all_steps(page, campaign):
     assert "*2 is the second object" in texts(page, "#cause")[0]
 
 
+@pytest.mark.nightly
 def test_the_matrix_keeps_its_names_and_counts_the_hidden_columns(page):
     browser.page_width(page, 390)
     more, name = (page.find_element("css selector", f"#matrix {one}")
@@ -117,6 +122,7 @@ def test_the_matrix_keeps_its_names_and_counts_the_hidden_columns(page):
     browser.page_width(page, 1400)
 
 
+@pytest.mark.nightly
 def test_a_phone_shows_each_row_with_its_panes(page, campaign):
     browser.page_width(page, 390)
     page.execute_script("choose('cause-1', 0)")
@@ -126,6 +132,7 @@ def test_a_phone_shows_each_row_with_its_panes(page, campaign):
     browser.page_width(page, 1400)
 
 
+@pytest.mark.nightly
 def test_the_matrix_begins_with_the_faults_that_fail(page):
     page.execute_script("""
         data.matrix.faults.sort((a, b) => (b === 'lost-request') - (a === 'lost-request'));
@@ -135,6 +142,7 @@ def test_the_matrix_begins_with_the_faults_that_fail(page):
     page.refresh()
 
 
+@pytest.mark.nightly
 def test_the_filter_of_checks_ignores_case(page):
     page.find_element("css selector", "#checks summary").click()
     page.find_element("css selector", "#checks input").send_keys("job")
@@ -143,6 +151,7 @@ def test_the_filter_of_checks_ignores_case(page):
     assert any("create Job" in row for row in shown)
 
 
+@pytest.mark.nightly
 def test_every_step_has_a_panel(page, campaign):
     page.execute_script("choose('cause-1', 0)")
     for row in range(len(campaign.bug["comparison"]["rows"])):
@@ -159,6 +168,7 @@ def test_the_matrix_marks_only_the_failing_faults(page, campaign):
     assert campaign.bug["title"] in texts(page, "#matrix .pane")[0]
 
 
+@pytest.mark.nightly
 def test_the_page_of_try_fits_a_phone(page):
     for width in (360, 1400):
         assert browser.page_width(page, width) <= width
