@@ -9,7 +9,7 @@ import pytest
 from support import TREE, releases
 from support.programs import Program
 
-pytestmark = releases.each
+pytestmark = releases.each_of_try
 
 
 @pytest.fixture
