@@ -56,7 +56,7 @@ func (s *Server) command(program string) []string {
 
 		// Turn off background work.
 		"--etcd-compaction-interval=0", "--etcd-count-metric-poll-period=0", "--etcd-db-metric-poll-interval=0",
-		"--endpoint-reconciler-type=none", "--feature-gates=APIServerIdentity=false", "--profiling=false",
+		"--endpoint-reconciler-type=none", "--feature-gates=" + s.featureGates(), "--profiling=false",
 		"--enable-priority-and-fairness=false", "--max-requests-inflight=0", "--max-mutating-requests-inflight=0",
 	}, s.options.Flags)
 }

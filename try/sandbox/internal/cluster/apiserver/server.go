@@ -119,7 +119,7 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 		return err
 	}
 	s.Assets = filepath.Dir(program)
-	if s.Minor, err = minorOf(ctx, program); err != nil {
+	if _, s.Minor, err = versionOf(ctx, program); err != nil {
 		return err
 	}
 	if s.options.Authority == nil {

@@ -27,6 +27,7 @@ var (
 	cachedResources    = append([]string{
 		"apiextensions.k8s.io", "clusterrolebindings", "clusterroles", "ingressclasses", "limitranges", "namespaces", "priorityclasses",
 		"resourcequotas", "rolebindings", "roles", "runtimeclasses", "serviceaccounts", "storageclasses",
+		"minions", // Nodes, against which a new server checks the resize of a Pod
 	}, admissionResources...)
 )
 

@@ -24,3 +24,14 @@ func TestAnUnsupportedVersionIsNotStarted(t *testing.T) {
 		}
 	}
 }
+
+func TestAServerGetsOnlyTheGatesThatItKnows(t *testing.T) {
+	for minor, want := range map[int]string{
+		21: "APIServerIdentity", 35: "APIServerIdentity", 36: "UnknownVersionInteroperabilityProxy",
+		37: "WebhookRoundTripLoadBalancing", 0: "ShardedListAndWatch",
+	} {
+		if gates := (&Server{Minor: minor}).featureGates(); !strings.HasSuffix(gates, want+"=false") {
+			t.Errorf("1.%d: got %s, want %s last", minor, gates, want)
+		}
+	}
+}

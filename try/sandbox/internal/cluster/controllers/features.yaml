@@ -33,11 +33,13 @@ fields:
     type]
   StatefulSet: [minReadySeconds, ordinals.start, persistentVolumeClaimRetentionPolicy.whenDeleted,
     persistentVolumeClaimRetentionPolicy.whenScaled, podManagementPolicy, replicas, revisionHistoryLimit, selector,
-    serviceName, template, updateStrategy.type, updateStrategy.rollingUpdate.partition, volumeClaimTemplates]
+    serviceName, template, updateStrategy.type, updateStrategy.rollingUpdate.maxUnavailable=1,
+    updateStrategy.rollingUpdate.partition, volumeClaimTemplates]
 
 # The kinds that are accepted with all their fields. Most are plain data, or concern only the API server.
 kinds: [CSIDriver, CSINode, CSIStorageCapacity, ClusterRole, ClusterRoleBinding, ConfigMap, ControllerRevision,
   DeviceClass, EndpointSlice, Endpoints, FlowSchema, IPAddress, Ingress, IngressClass, Lease, LimitRange,
+  MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding, ClusterTrustBundle,
   MutatingWebhookConfiguration, NetworkPolicy, PodSecurityPolicy, PodTemplate, PriorityClass,
   PriorityLevelConfiguration, ResourceClaimTemplate, ResourceSlice, Role, RoleBinding, RuntimeClass, Secret,
   ServiceAccount, StorageClass, ValidatingAdmissionPolicyBinding, ValidatingWebhookConfiguration]

@@ -41,6 +41,13 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 			content: "spec: {ordinals: {start: 1, step: 2}}",
 			want:    "StatefulSet spec.ordinals.step",
 		},
+		{apiVersion: "apps/v1", kind: "StatefulSet", content: "spec: {updateStrategy: {rollingUpdate: {maxUnavailable: 1}}}"},
+		{
+			apiVersion: "apps/v1", kind: "StatefulSet",
+			content: "spec: {updateStrategy: {rollingUpdate: {maxUnavailable: 2}}}",
+			want:    "StatefulSet spec.updateStrategy.rollingUpdate.maxUnavailable",
+		},
+		{apiVersion: "admissionregistration.k8s.io/v1", kind: "MutatingAdmissionPolicy"},
 		{
 			apiVersion: "apps/v1", kind: "DaemonSet",
 			content: "spec: {template: {spec: {nodeSelector: {a: b}}}}",

@@ -96,4 +96,5 @@ var clusterWide = map[string]bool{
 	"RuntimeClass": true, "CSIDriver": true, "CSINode": true, "VolumeAttachment": true, "CertificateSigningRequest": true,
 	"ValidatingWebhookConfiguration": true, "MutatingWebhookConfiguration": true, "FlowSchema": true,
 	"ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true, "PriorityLevelConfiguration": true,
+	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ClusterTrustBundle": true,
 }

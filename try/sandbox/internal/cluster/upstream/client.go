@@ -258,6 +258,9 @@ func (c *Client) roundTrip(q *Request) *Response {
 	return response
 }
 
+// execCreatesMinor is the first version in which an exec over a WebSocket, which is a GET, also needs the verb create.
+const execCreatesMinor = 35
+
 // Authorize checks a user's permission for a request that the sandbox serves itself. A denial is a
 // *StatusError with code 403.
 func (c *Client) Authorize(user string, info *request.RequestInfo) error {
@@ -283,6 +286,11 @@ func (c *Client) Authorize(user string, info *request.RequestInfo) error {
 		return fmt.Errorf("access review: %s", apiserver.ErrorMessage(response.Body))
 	}
 	if review.Status.Allowed {
+		if info.Subresource == "exec" && info.Verb == "get" && c.Server.IsAtLeast(execCreatesMinor) {
+			creation := *info
+			creation.Verb = "create"
+			return c.Authorize(user, &creation)
+		}
 		return nil
 	}
 	scope := "at the cluster scope"
