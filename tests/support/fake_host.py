@@ -99,6 +99,8 @@ class Host:
                      "tools/setup/prefetch", "tools/setup/progress", "tools/testing/api_recording"):
             self.copy_from_tree(name)
         self.copy_from_tree(".python-version")
+        self.copy_from_tree("tools/setup/build_kubernetes")
+        shutil.copytree(TREE / "third_party/kubernetes", f"{self.clone}/third_party/kubernetes")
         shutil.copytree(TREE / "tools/setup/requirements", f"{self.clone}/tools/setup/requirements")
         for name in ("bin", "elsewhere"):
             os.mkdir(os.path.join(self.tmp, name))

@@ -53,6 +53,7 @@ class TestComponent:
         run = host.run_script("tools/setup/component", "kubernetes-1.2")
         assert (run.returncode, run.out) == (2, "")
         assert "1.2 is not supported; choose one of " + " ".join(host.checksums) in run.err
+        assert " 1.37 1.38 or " in run.err
         assert "set KUBEBUILDER_ASSETS" in run.err
 
     def test_the_ptah_example_installs_postgresql(self, host):

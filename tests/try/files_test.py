@@ -323,7 +323,7 @@ class TestHelm:
         scripted.call("check", STOPGAP_CHART_RENDERER=directory / "spy")
         (directory / "theirs").write_bytes(subprocess.check_output(
             [TREE / ".stopgap/helm/bin/helm", "template", "r", "chart", "--include-crds",
-             "--skip-tests", "--namespace=own", "--kube-version=1.34.0", "--values=1.yaml,2.yaml",
+             "--skip-tests", "--namespace=own", "--kube-version=1.34.3", "--values=1.yaml,2.yaml",
              "--set=e[1]=x,used.h=true"], cwd=directory))
         theirs = as_kubectl_reads(directory / "theirs")
         assert len(theirs) == 5

@@ -125,7 +125,8 @@ def test_two_campaigns_with_tokens_give_equal_reports(stopgap, directory):
     assert reports[0] == reports[1]
 
 
-@pytest.mark.parametrize("version", ["1.36", "1.24"], ids=["unknown", "without a checkout"])
+@pytest.mark.parametrize("version", ["1.36", "1.24", "1.38"],
+                         ids=["unknown", "without a checkout", "unbuilt"])
 def test_the_error_for_a_missing_version_says_how_to_supply_it(stopgap, monkeypatch, version):
     monkeypatch.delenv("STOPGAP_ROOT", raising=False)
     monkeypatch.delenv("KUBEBUILDER_ASSETS", raising=False)

@@ -81,6 +81,10 @@ CHART = {
 }
 
 
+def chart_for(versions):
+    return {**CHART, "chart/Chart.yaml": CHART["chart/Chart.yaml"].replace(">=1.34.0", versions)}
+
+
 @functools.cache
 def schema_of(program):
     return json.loads(subprocess.check_output([program, "init", "--schema"]))
@@ -329,12 +333,41 @@ class TestFile:
         for part in ("kind: CustomResourceDefinition", "namespace: 'own'", 'args: ["a","c"]'):
             assert part in project.read(".bundle")
 
-    def test_a_chart_for_a_newer_kubernetes_is_rendered_with_a_note(self, project):
-        project.write({**CHART, "chart/Chart.yaml": CHART["chart/Chart.yaml"].replace("34", "36"),
-                       "stopgap.yaml": GOOD + "install: {helm: chart}"})
-        assert re.search(
-            "note: the chart .* for 1.36;", project.stopgap(0, "try", "--max-runs=1", "--verbose"))
+    def test_a_chart_that_excludes_the_version_gets_one_that_works(self, project):
+        project.environment.pop("KUBEBUILDER_ASSETS", None)
+        project.write({**chart_for(">=1.24.0 <1.26.0"),
+                       "stopgap.yaml": GOOD + "install: {helm: chart}\nkubernetes: '1.30'\n"})
+        assert ("stopgap.yaml:3: kubernetes: the chart's kubeVersion is >=1.24.0 <1.26.0, which "
+                "excludes 1.30.3; set `kubernetes: '1.25'`"
+                ) in " ".join(project.stopgap(2, "try").split())
+        project.environment["STOPGAP_KUBERNETES_1.25"] = str(project.root)  # The fake needs none.
+        project.opened(project.read().replace("1.30", "1.25"))
         assert "kind: Deployment" in project.read(".bundle")
+
+    def test_a_chart_sees_the_version_of_the_users_own_server(self, project):
+        project.write({**chart_for("1.36.x"),
+                       "kube-apiserver": "#!/bin/sh\necho Kubernetes v1.36.2",
+                       "chart/templates/a.yaml": "a: {{ .Capabilities.KubeVersion.Version }}",
+                       "stopgap.yaml": GOOD + "install: {helm: chart}"})
+        (project.root / "kube-apiserver").chmod(0o755)
+        project.environment.pop("KUBEBUILDER_ASSETS", None)
+        assert "; set KUBEBUILDER_ASSETS to" in " ".join(project.stopgap(2, "try").split())
+        project.environment["KUBEBUILDER_ASSETS"] = str(project.root)
+        project.opened(project.read())
+        assert "a: v1.36.2" in project.read(".bundle")
+
+    @pytest.mark.parametrize("flags, components", [
+        ([], ["kubernetes-1.38"]),
+        (["--cluster-controllers=-job"], ["kubernetes-1.38"]),
+        (["--cluster-controllers=real"], ["kubernetes-1.38", "controller-manager-1.38"])])
+    def test_only_the_programs_that_run_are_built(self, project, flags, components):
+        project.write({"clone/tools/setup/component": '#!/bin/sh\necho "$1" >>.asked; printf .'})
+        (project.root / "clone/tools/setup/component").chmod(0o755)
+        project.environment.pop("KUBEBUILDER_ASSETS", None)
+        project.environment.update(STOPGAP_ROOT=str(project.root / "clone"),
+                                   STOPGAP_READER=str(TREE / ".stopgap/sandbox"))
+        project.opened(GOOD + "kubernetes: '1.38'", *flags)
+        assert [one for one in project.read(".asked").split() if "1.38" in one] == components
 
     def test_helm_needs_no_download_of_subcharts(self, project):
         chart = CHART["chart/Chart.yaml"][:-1] + """, dependencies: [
@@ -1068,6 +1101,17 @@ class TestBundlesOfInit:
         check = '{{ if eq .Release.Namespace "default" }}{{ fail "not here" }}{{ end }}'
         config, _ = project.init({**CHART, "chart/templates/check.yaml": check}, "--", "manager")
         assert (config["install"], config["namespace"]) == ({"helm": "chart"}, "operator-system")
+
+    @pytest.mark.parametrize("versions, chosen", [
+        (">=1.30.0", None), ("<1.34.0 || >=1.37.0", "1.33"), (">=1.35.0-0 <1.38.0-0", "1.37")])
+    def test_a_chart_gets_a_version_that_it_allows(self, project, versions, chosen):
+        project.environment.pop("KUBEBUILDER_ASSETS", None)
+        check = '{{ if eq .Release.Namespace "default" }}{{ fail "not here" }}{{ end }}'
+        for more, namespace in (("", None), (check, "operator-system")):
+            config, _ = project.init({**chart_for(versions), "chart/templates/check.yaml": more},
+                                     "--", "manager")
+            assert (config["install"], config.get("kubernetes"), config.get("namespace")) == (
+                {"helm": "chart"}, chosen, namespace)
 
     def part_of_work_tree(self, project, files):
         """Moves `project` into operator/ of a work tree that has `files`."""

@@ -1,20 +1,21 @@
-"""Checks `stopgap try` with the oldest and the newest supported version of Kubernetes."""
+"""Checks `stopgap try` with the oldest version of Kubernetes, and with those built from source."""
 
 import json
 import re
+import shutil
 import subprocess
 
 import pytest
 import yaml
 
-from support import TREE, try_setup
+from support import TREE, go, try_setup
 
 pytestmark = pytest.mark.nightly(stage="versions")
 
 EXAMPLES = TREE / "examples/controllers"
 
 SUPPORTED = sorted(set(re.findall(r'"(1\.\d+)"', (TREE / "try/config/campaign.proto").read_text())))
-VERSIONS = [SUPPORTED[0], SUPPORTED[-1]]
+VERSIONS = [SUPPORTED[0], *sorted(path.name for path in TREE.glob("third_party/kubernetes/*"))]
 GO = [str(TREE / ".stopgap/example-controllers"), "random-name"]
 
 WORKLOADS = """
@@ -102,13 +103,45 @@ def test_the_buggy_controller_fails_and_the_fixed_one_passes(project, version):
 
 
 @pytest.mark.parametrize("version", VERSIONS)
+def test_two_campaigns_give_the_same_output(project, version):
+    def output():
+        shutil.rmtree(project.directory / "schedules", ignore_errors=True)
+        printed = project.stopgap("try", version, 1, flags=["--with-bug"])
+        schedule = (project.directory / "schedules/1/1.schedule").read_text()
+        return printed[printed.index("BUG 1"):], schedule
+
+    assert output() == output()
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_the_server_reaches_a_webhook(project, version):
+    project.stopgap("check", version, 0,
+                    {"env": ["PRODUCTION=1"], "apply": [str(EXAMPLES / "webhook.yaml")]})
+
+
+@pytest.mark.parametrize("version", VERSIONS[1:])
+def test_the_real_controllers_are_built_and_run(project, version):
+    project.stopgap("try", version, 1, {"cluster-controllers": ["real"]}, flags=["--with-bug"])
+
+
+@pytest.mark.parametrize("version", VERSIONS[1:])
+@pytest.mark.parametrize("package", ["internal/run/chart", "internal/cluster/upstream",
+                                     "internal/cluster/snapshot"])
+def test_the_sandbox_knows_what_a_new_server_does(sandbox, network, monkeypatch, version, package):
+    monkeypatch.setenv("KUBEBUILDER_ASSETS", subprocess.check_output(
+        [TREE / "tools/setup/component", f"kubernetes-{version}"], text=True))
+    code, _, output = go.run_tests(go.MODULE / package, [])
+    assert code == 0, output
+
+
+@pytest.mark.parametrize("version", VERSIONS)
 def test_built_in_kinds_get_their_status(project, version):
     expected = [{"expect": f"objects.exists(o, o.kind == '{kind}' && {status})"}
                 for kind, status in STATUSES.items()]
     update = {"object": "StatefulSet/db",
               "merge": {"spec": {"template": {"metadata": {"labels": {"new": "yes"}}}}}}
     steps = [{"apply": project.write("workloads.yaml", WORKLOADS)}, {"patch": update}, *expected]
-    project.stopgap("check", version, 0, {"steps": steps})
+    assert "not imitated" not in project.stopgap("check", version, 0, {"steps": steps})
 
 
 def test_a_write_that_the_server_discards_is_inconclusive(project, monkeypatch):

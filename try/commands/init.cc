@@ -172,6 +172,7 @@ std::string InstallText(const Survey& survey) {
   }
   if (!survey.name_space.empty() && survey.name_space != "default")
     absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
+  if (!survey.kubernetes.empty()) absl::StrAppend(&text, "kubernetes: '", survey.kubernetes, "'\n");
   Words crds = survey.more_crds;
   if (!survey.crds.empty()) crds.insert(crds.begin(), survey.crds);
   if (!crds.empty()) absl::StrAppend(&text, "crds: ", FlowList(crds), "\n");

@@ -96,7 +96,6 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   project.tests_all_ = project.workloads_.size() == all && options.flags.focus().empty() &&
                        options.flags.faults().empty() && options.shard.empty() && !options.runs_max;
   ASSIGN_OR_RETURN(project.bundle_, config::RenderBundle(file, directory));
-  if (!project.bundle_.note.empty()) base::Warn(project.bundle_.note);
   project.file_ = std::move(file);
   return project;
 }

@@ -34,15 +34,23 @@ std::string InputFile(const config::File& file, const config::Campaign& campaign
   return campaign.crds().empty() ? config::CommandOf(campaign)[0] : campaign.crds(0);
 }
 
-// Only a source checkout has other versions than the default.
-absl::StatusOr<std::string> KubernetesFor(const config::Campaign& campaign) {
-  if (campaign.kubernetes() == config::Campaign().kubernetes())
+bool RunsRealControllers(const config::Workload& workload) {
+  return std::ranges::contains(workload.campaign.cluster_controllers(), "real");
+}
+
+// Only a source checkout has other versions than the default. It builds the newest ones, and their
+// kube-controller-manager only for a workload that runs it.
+absl::StatusOr<std::string> KubernetesFor(const Project& project) {
+  const std::string& version = project.file().campaign.kubernetes();
+  if (version == config::Campaign().kubernetes())
     return base::Component("kubernetes", "./kubernetes/bin");
-  const auto assets = base::Component("kubernetes-" + campaign.kubernetes());
+  const bool needs_manager = std::ranges::any_of(project.workloads(), RunsRealControllers);
+  absl::StatusOr<std::string> assets = base::Component("kubernetes-" + version);
+  if (assets.ok() && needs_manager) assets = base::Component("controller-manager-" + version);
   if (assets.ok()) return *assets;
   return base::UsageError(assets.status().message(),
                           "; set KUBEBUILDER_ASSETS to a directory with kube-apiserver ",
-                          campaign.kubernetes());
+                          needs_manager ? "and kube-controller-manager " : "", version);
 }
 
 // Returns how to start sandboxes on this machine, after installing and building them if necessary.
@@ -51,7 +59,7 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
   WorkerPoolOptions pool;
   std::string assets = base::GetEnv("KUBEBUILDER_ASSETS");
   if (assets.empty()) {
-    ASSIGN_OR_RETURN(assets, KubernetesFor(project.file().campaign));
+    ASSIGN_OR_RETURN(assets, KubernetesFor(project));
   } else if (project.file().campaign.has_kubernetes()) {
     base::Warn("kubernetes has no effect, because KUBEBUILDER_ASSETS is set");
   }
@@ -200,8 +208,7 @@ void Tester::ReportReference(Trial& trial) {
 Result Tester::Collect(const SearchView& search, const std::vector<std::string>& schedules) const {
   const Output output(search.session);
   Result result = output.ResultOfSearch(search, schedules,
-                                        InputFile(project_.file(), search.session.campaign()),
-                                        project_.bundle().note);
+                                        InputFile(project_.file(), search.session.campaign()));
   result.set_workload(search.session.campaign().name());
   if (shard_) DescribeShard(search, output.environment(), *result.mutable_shard() = *shard_);
   return result;

@@ -4,13 +4,13 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "base/check.h"
 #include "base/command.h"
 #include "base/component.h"
 #include "base/files.h"
@@ -22,11 +22,20 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Runs a program, which writes to the file `output`, and returns the lines of its standard error.
-// Errors have those lines, and call the program `tool`.
-absl::StatusOr<std::vector<std::string>> RunTool(const std::string& tool,
-                                                 const std::vector<std::string>& command,
-                                                 const std::string& output) {
+// The type of a status's payload; see AcceptedKubernetes.
+constexpr char kAcceptedKubernetes[] = "stopgap.dev/accepted-kubernetes";
+
+// How a tool has ended.
+struct ToolRun {
+  int code;
+  std::vector<std::string> lines;  // Of its standard error.
+
+  std::string Complaint() const { return absl::StrJoin(lines, " "); }
+};
+
+// Runs a program, which writes to the file `output`. Errors: InvalidArgument if it cannot start.
+absl::StatusOr<ToolRun> RunTool(const std::vector<std::string>& command,
+                                const std::string& output) {
   const std::string log = output + ".log";
   unlink(log.c_str());
   const int fd = open(output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -42,63 +51,33 @@ absl::StatusOr<std::vector<std::string>> RunTool(const std::string& tool,
   std::vector<std::string> lines =
       absl::StrSplit(base::ReadFile(log).value_or(""), '\n', absl::SkipWhitespace());
   std::erase_if(lines, [](const std::string& line) { return line.starts_with("# Warning"); });
-  if (code == 0) return lines;
-  return base::UsageError(tool, " failed: ", absl::StrJoin(lines, " "));
+  return ToolRun{.code = code, .lines = std::move(lines)};
 }
 
-absl::Status RunKustomize(const std::string& source, const std::string& output) {
+absl::StatusOr<ToolRun> RunKustomize(const std::string& source, const std::string& output) {
   ASSIGN_OR_RETURN(const std::string program, base::Component("kustomize", "kustomize"));
   // Without "./", it could take the path for a remote repository or a flag.
-  return RunTool("kustomize", {program, "build", fs::path(".") / source}, output).status();
+  return RunTool({program, "build", fs::path(".") / source}, output);
 }
 
-// See: try/sandbox/internal/run/chart
-std::vector<std::string> ChartCommand(const std::string& program, const Campaign& campaign,
-                                      const std::string& claimed_version) {
+// See: try/sandbox/cmd/chart-renderer
+constexpr int kExitRefusedVersion = 3;
+
+absl::StatusOr<ToolRun> RunChartRenderer(const Campaign& campaign, const std::string& output) {
+  ASSIGN_OR_RETURN(const std::string program,
+                   base::Component("chart-renderer", "./chart-renderer"));
   const Install& install = campaign.install();
   std::vector<std::string> command = {program,
                                       "--chart=" + install.helm(),
                                       "--release=" + install.release(),
                                       "--namespace=" + campaign.namespace_(),
                                       "--kubernetes=" + campaign.kubernetes(),
-                                      "--kube-version=" + claimed_version,
                                       "--date=" + campaign.date()};
   if (campaign.real_time()) command.emplace_back("--real-time");
   for (const std::string& path : campaign.crds()) command.push_back("--crds=" + path);
   for (const std::string& values : install.values()) command.push_back("--values=" + values);
   for (const std::string& pair : install.set()) command.push_back("--set=" + pair);
-  return command;
-}
-
-// Renders a chart for the server's version, or else for the first later one that the chart accepts.
-// Returns Bundle::note. Errors: that of the server's version.
-absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::string& output) {
-  const std::string& server = campaign.kubernetes();
-  ASSIGN_OR_RETURN(const std::string program,
-                   base::Component("chart-renderer", "./chart-renderer"));
-  const auto render = [&](const std::string& version) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
-                     RunTool("helm", ChartCommand(program, campaign, version + ".0"), output));
-    for (const std::string& line : warnings) base::Warn(line);
-    return absl::OkStatus();
-  };
-  const absl::Status status = render(server);
-  if (status.ok()) return "";
-  const auto minor_of = [](const std::string& version) {
-    int minor = 0;
-    STOPGAP_CHECK(absl::SimpleAtoi(version.substr(version.find('.') + 1), &minor), version);
-    return minor;
-  };
-  constexpr int kFutureReleases = 6;  // Two years.
-  const int last = minor_of(Campaign().kubernetes()) + kFutureReleases;
-  for (int minor = minor_of(server) + 1; minor <= last; ++minor) {
-    const std::string version = absl::StrCat("1.", minor);
-    if (!render(version).ok()) continue;
-    return absl::StrCat("the chart does not accept Kubernetes ", server,
-                        ".0, so it is rendered for ", version,
-                        "; the API server may lack features that it uses");
-  }
-  return status;
+  return RunTool(command, output);
 }
 
 }  // namespace
@@ -117,20 +96,25 @@ absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directo
   }
   const std::string tool = install.has_helm() ? "helm" : "kustomize";
   const std::string& source = install.has_helm() ? install.helm() : install.kustomize();
-  const auto fail = [&](const absl::Status& status) {
-    return file.Error(KeyPath("install", tool), std::string(status.message()));
-  };
   const std::string output = directory + "/bundle.yaml";
-  Bundle bundle = {.paths = {output}, .title = absl::StrCat("output of ", tool, " for ", source)};
-  if (!install.has_helm()) {
-    const absl::Status status = RunKustomize(source, output);
-    if (!status.ok()) return fail(status);
-    return bundle;
+  const absl::StatusOr<ToolRun> run =
+      install.has_helm() ? RunChartRenderer(file.campaign, output) : RunKustomize(source, output);
+  if (!run.ok()) return file.Error(KeyPath("install", tool), std::string(run.status().message()));
+  if (install.has_helm() && run->code == kExitRefusedVersion) {
+    absl::Status status = file.Error("kubernetes", run->Complaint());
+    status.SetPayload(kAcceptedKubernetes, absl::Cord(base::ReadFile(output).value_or("")));
+    return status;
   }
-  const absl::StatusOr<std::string> note = RenderChart(file.campaign, output);
-  if (!note.ok()) return fail(note.status());
-  bundle.note = *note;
-  return bundle;
+  if (run->code != 0)
+    return file.Error(KeyPath("install", tool), absl::StrCat(tool, " failed: ", run->Complaint()));
+  if (install.has_helm()) {
+    for (const std::string& line : run->lines) base::Warn(line);
+  }
+  return Bundle{.paths = {output}, .title = absl::StrCat("output of ", tool, " for ", source)};
+}
+
+std::string AcceptedKubernetes(const absl::Status& status) {
+  return std::string(status.GetPayload(kAcceptedKubernetes).value_or(absl::Cord()));
 }
 
 }  // namespace try_::config

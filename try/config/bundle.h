@@ -14,13 +14,16 @@ namespace try_::config {
 struct Bundle {
   std::vector<std::string> paths;  // Files or directories.
   std::string title;               // If set, replaces the files' names in messages.
-  std::string note = {};           // For the report, if it is rendered for another Kubernetes.
 };
 
 // Returns the bundle of the key `install`; empty if there is none. Rendered manifests are written
 // into `directory`. In a source checkout, the pinned kustomize is installed on first use; otherwise
 // it must be on PATH. Errors: InvalidArgument with the place in `file` and the tool's message.
 absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directory);
+
+// If RenderBundle has failed because the chart does not accept the server's version, returns a
+// value of the key `kubernetes` that it accepts, preferably a prebuilt one. Otherwise returns "".
+std::string AcceptedKubernetes(const absl::Status& status);
 
 }  // namespace try_::config
 

@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
@@ -79,31 +80,51 @@ bool IsPartOf(const std::string& source, const std::string& path) {
   return path == source || path.starts_with(source + "/");
 }
 
-absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
-                                                  const std::string& source,
-                                                  const Repository& files,
-                                                  const std::string& scratch,
-                                                  const std::string& name_space) {
+// The objects of a bundle, and the settings that it needs.
+struct Rendering {
   std::vector<Yaml> objects;
+  std::string name_space = {}, kubernetes = {};  // Empty for the default.
+};
+
+// Renders a chart, and changes the settings of `file` that the chart refuses.
+absl::StatusOr<Bundle> RenderWithAcceptedSettings(File& file, const std::string& scratch) {
+  const auto render = [&] {
+    const absl::StatusOr<Bundle> first = RenderBundle(file, scratch);
+    const std::string accepted = AcceptedKubernetes(first.status());
+    if (accepted.empty()) return first;
+    file.campaign.set_kubernetes(accepted);
+    return RenderBundle(file, scratch);
+  };
+  if (absl::StatusOr<Bundle> bundle = render(); bundle.ok()) return bundle;
+  file.campaign.set_namespace_("operator-system");  // A chart may refuse the namespace "default".
+  return render();
+}
+
+absl::StatusOr<Rendering> RenderCandidate(const std::string& tool, const std::string& source,
+                                          const Repository& files, const std::string& scratch) {
   if (tool == "manifests") {
+    std::vector<Yaml> objects;
     for (const auto& [path, text] : files) {
       if (IsPartOf(source, path)) absl::c_move(ObjectsIn(text), std::back_inserter(objects));
     }
-    return objects;
+    return Rendering{.objects = std::move(objects)};
   }
   File file;
-  if (!name_space.empty()) file.campaign.set_namespace_(name_space);
-  Install& install = *file.campaign.mutable_install();
+  Campaign& campaign = file.campaign;
   if (tool == "helm") {
-    install.set_helm(source);
+    campaign.mutable_install()->set_helm(source);
   } else {
-    install.set_kustomize(source);
+    campaign.mutable_install()->set_kustomize(source);
   }
-  const absl::StatusOr<Bundle> bundle = RenderBundle(file, scratch);
-  if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths[0]).value_or(""));
-  const absl::string_view message = bundle.status().message();
-  return base::UsageError(
-      message.substr(file.Error(KeyPath("install", tool), "").message().size()));
+  const absl::StatusOr<Bundle> bundle =
+      tool == "helm" ? RenderWithAcceptedSettings(file, scratch) : RenderBundle(file, scratch);
+  if (!bundle.ok()) {
+    return base::UsageError(absl::StripPrefix(bundle.status().message(),
+                                              file.Error(KeyPath("install", tool), "").message()));
+  }
+  return Rendering{.objects = ObjectsIn(base::ReadFile(bundle->paths[0]).value_or("")),
+                   .name_space = campaign.has_namespace_() ? campaign.namespace_() : "",
+                   .kubernetes = campaign.has_kubernetes() ? campaign.kubernetes() : ""};
 }
 
 std::vector<Yaml> OfKind(const std::vector<Yaml>& objects, const std::string& kind) {
@@ -257,30 +278,27 @@ void Surveyor::FindBundle(Survey& survey) {
     const Repository& files = outer_files_ ? *outer_files_ : files_;
     const auto [tool, source] = sources_.front();
     sources_.pop_front();
-    std::string name_space;
-    absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files, scratch_, "");
-    if (!objects.ok() && tool == "helm") {  // A chart may refuse the namespace "default".
-      name_space = "operator-system";
-      objects = RenderCandidate(tool, source, files, scratch_, name_space);
-    }
-    if (!objects.ok()) {
-      survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));
+    absl::StatusOr<Rendering> rendering = RenderCandidate(tool, source, files, scratch_);
+    if (!rendering.ok()) {
+      survey.rejected.push_back(absl::StrCat(source, ": ", rendering.status().message()));
       continue;
     }
-    std::vector<Yaml> deployments = OfKind(*objects, "Deployment");
-    if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
+    auto& [objects, name_space, kubernetes] = *rendering;
+    std::vector<Yaml> deployments = OfKind(objects, "Deployment");
+    if (deployments.empty()) deployments = OfKind(objects, "StatefulSet");
     const bool has_bindings =
-        !OfKind(*objects, "ClusterRoleBinding").empty() || !OfKind(*objects, "RoleBinding").empty();
-    if (deployments.empty() || !has_bindings || absl::c_linear_search(earlier_, *objects)) continue;
+        !OfKind(objects, "ClusterRoleBinding").empty() || !OfKind(objects, "RoleBinding").empty();
+    if (deployments.empty() || !has_bindings || absl::c_linear_search(earlier_, objects)) continue;
     absl::c_stable_sort(deployments, [&](const Yaml& a, const Yaml& b) {
-      return RankOfDeployment(a, *objects) < RankOfDeployment(b, *objects);
+      return RankOfDeployment(a, objects) < RankOfDeployment(b, objects);
     });
     survey.tool = tool;
     survey.source = source;
     survey.name_space =
-        name_space.empty() ? RequiredNamespace(deployments[0], *objects) : name_space;
+        name_space.empty() ? RequiredNamespace(deployments[0], objects) : name_space;
+    survey.kubernetes = kubernetes;
     survey.deployments = std::move(deployments);
-    survey.objects = earlier_.emplace_back(*std::move(objects));
+    survey.objects = earlier_.emplace_back(std::move(objects));
     return;
   }
 }

@@ -18,6 +18,7 @@ struct Survey {
   std::vector<std::string> skip;  // The value of `install.skip`.
   std::vector<Yaml> deployments;  // Of the bundle, the likeliest controller first.
   std::string name_space;         // The one that the bundle requires for its objects or samples.
+  std::string kubernetes;         // The value of that key, if the chart refuses the default.
   std::string crds;               // A directory, if the bundle has no CRDs.
   std::vector<std::string> more_crds;  // Files with other CRDs that the controller needs.
   std::vector<Yaml> objects;           // Of the bundle.

@@ -1,5 +1,6 @@
 // Command chart-renderer prints a Helm chart for try/config/bundle.cc. Warnings and errors
-// go to standard error.
+// go to standard error. If the chart does not accept the server's version, the exit code is 3, and the
+// output is a value of the key `kubernetes` that it accepts, or empty.
 //
 // With this setting, keys are generated from the random numbers that the program provides.
 //
@@ -7,6 +8,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -18,15 +20,14 @@ import (
 )
 
 func main() {
-	o := chart.Options{Warnings: os.Stderr}
+	o := chart.Options{Assets: os.Getenv("KUBEBUILDER_ASSETS"), Warnings: os.Stderr}
 	repeated := func(name, usage string, list *[]string) {
 		flag.Func(name, usage, func(value string) error { *list = append(*list, value); return nil })
 	}
 	flag.StringVar(&o.Path, "chart", "", "the chart's directory or archive")
 	flag.StringVar(&o.Release, "release", "", "the name of the release")
 	flag.StringVar(&o.Namespace, "namespace", "", "the namespace of the release")
-	flag.StringVar(&o.Kubernetes, "kubernetes", "", "the server's version, such as 1.34")
-	flag.StringVar(&o.ClaimedVersion, "kube-version", "", "the version that the chart sees")
+	flag.StringVar(&o.Kubernetes, "kubernetes", "", "the server's version, such as 1.34, unless KUBEBUILDER_ASSETS is set")
 	flag.BoolVar(&o.HasRealClock, "real-time", false, "generate certificates that are always valid")
 	flag.Func("date", "the day on which the virtual clock starts", func(text string) error {
 		day, err := time.Parse(time.DateOnly, text)
@@ -45,6 +46,10 @@ func main() {
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
+		if refusal, ok := errors.AsType[*chart.VersionError](err); ok {
+			fmt.Print(refusal.Alternative)
+			os.Exit(3)
+		}
 		os.Exit(1)
 	}
 }

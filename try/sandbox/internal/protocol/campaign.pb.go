@@ -182,8 +182,9 @@ type Campaign struct {
 	Install *Install `protobuf:"bytes,3,opt,name=install" json:"install,omitempty"`
 	// The namespace of the Helm release and of all objects that name none.
 	Namespace *string `protobuf:"bytes,4,opt,name=namespace,def=default" json:"namespace,omitempty"`
-	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use. For
-	// any other version, omit this key and set KUBEBUILDER_ASSETS to a directory with kube-apiserver.
+	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use, and
+	// builds those after 1.34 from source. For any other version, omit this key and set
+	// KUBEBUILDER_ASSETS to a directory with kube-apiserver.
 	Kubernetes *string `protobuf:"bytes,7,opt,name=kubernetes,def=1.34" json:"kubernetes,omitempty"`
 	// The workloads by name, such as `{basic: {apply: [sample.yaml]}}`.
 	//
@@ -2064,14 +2065,14 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xcc\x10\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xd8\x10\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
 	"\ainstall\x18\x03 \x01(\v2\x14.try_.config.InstallB\x06\x82\xb5\x18\x02\x10\x01R\ainstall\x12C\n" +
-	"\tnamespace\x18\x04 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18\x10\x01B\x14^[a-z0-9][a-z0-9-]*$R\tnamespace\x12n\n" +
+	"\tnamespace\x18\x04 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18\x10\x01B\x14^[a-z0-9][a-z0-9-]*$R\tnamespace\x12z\n" +
 	"\n" +
-	"kubernetes\x18\a \x01(\t:\x041.34BH\x82\xb5\x18D\x10\x01R\x041.21R\x041.22R\x041.23R\x041.24R\x041.25R\x041.29R\x041.30R\x041.31R\x041.32R\x041.33R\x041.34R\n" +
+	"kubernetes\x18\a \x01(\t:\x041.34BT\x82\xb5\x18P\x10\x01R\x041.21R\x041.22R\x041.23R\x041.24R\x041.25R\x041.29R\x041.30R\x041.31R\x041.32R\x041.33R\x041.34R\x041.37R\x041.38R\n" +
 	"kubernetes\x12;\n" +
 	"\tworkloads\x18\x05 \x03(\v2\x15.try_.config.CampaignB\x06\x82\xb5\x18\x02\x10\x01R\tworkloads\x129\n" +
 	"\x04name\x18\x06 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18 \x01B\x14^[a-z0-9][a-z0-9-]*$R\x04name\x12 \n" +

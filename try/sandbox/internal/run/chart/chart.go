@@ -39,16 +39,30 @@ type Options struct {
 	Path               string // of a directory or an archive
 	Release, Namespace string
 	Values, Set        []string  // as Helm's flags
-	Kubernetes         string    // the server's version, such as "1.34"
-	ClaimedVersion     string    // the version that the chart sees
+	Kubernetes         string    // the key `kubernetes`, such as "1.34"
+	Assets             string    // if set, the kube-apiserver in this directory replaces that version
 	CRDs               []string  // files and directories that are installed before the chart
 	Now                time.Time // the time of the install
 	HasRealClock       bool      // the time of the runs is unknown, so certificates are always valid
 	Warnings           io.Writer // receives lines
 }
 
-// Render returns the chart's CRDs, its objects and its hooks, without tests.
+// Render returns the chart's CRDs, its objects and its hooks, without tests. The error is a
+// *VersionError if the chart does not accept the server's version.
 func Render(o Options) ([]byte, error) {
+	version, err := serverVersion(o)
+	if err != nil {
+		return nil, err
+	}
+	bundle, err := renderFor(version, o)
+	if err != nil {
+		return nil, explain(err, version, o)
+	}
+	return bundle, nil
+}
+
+// renderFor is Render for a server of a version such as "1.34.3".
+func renderFor(version string, o Options) ([]byte, error) {
 	if err := chartutil.ValidateReleaseName(o.Release); err != nil {
 		return nil, fmt.Errorf("the release %q: %w", o.Release, err)
 	}
@@ -60,12 +74,19 @@ func Render(o Options) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if wanted := chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, version) {
+		return nil, fmt.Errorf("%w is %s, which excludes %s", errExcluded, wanted, version)
+	}
 	if err := chartutil.ProcessDependencies(chart, values); err != nil {
 		return nil, err
 	}
 	crds := chart.CRDObjects() // of the enabled subcharts, which come in the order of a map
 	slices.SortFunc(crds, func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) })
-	capabilities, err := capabilitiesFor(chart, crds, o)
+	installed, err := installedCRDs(crds, o)
+	if err != nil {
+		return nil, err
+	}
+	capabilities, err := capabilitiesFor(version, installed)
 	if err != nil {
 		return nil, err
 	}
@@ -75,6 +96,7 @@ func Render(o Options) ([]byte, error) {
 		return nil, err
 	}
 	renderer := engine.Engine{CustomTemplateFuncs: repeatableFunctions(o)}
+	renderer.CustomTemplateFuncs["lookup"] = newCluster(capabilities.APIVersions, installed, o.Now).lookup
 	files, err := renderer.RenderWithContext(context.Background(), chart, top)
 	if err != nil {
 		return nil, err
@@ -137,20 +159,13 @@ func load(o Options) (*helm.Chart, error) {
 	return chart, nil
 }
 
-// capabilitiesFor describes the cluster after Helm has installed the chart's CRDs.
-func capabilitiesFor(chart *helm.Chart, own []helm.CRD, o Options) (*common.Capabilities, error) {
-	version, err := common.ParseKubeVersion(o.ClaimedVersion)
-	if err != nil {
-		return nil, err
-	}
-	if wanted := chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, version.String()) {
-		return nil, fmt.Errorf("the chart's kubeVersion is %s, which excludes %s", wanted, version)
-	}
+// installedCRDs returns the CRDs that exist when Helm renders a chart: its own, and then those of Options.CRDs.
+func installedCRDs(own []helm.CRD, o Options) ([]*unstructured.Unstructured, error) {
 	installed, err := manifest.ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: o.CRDs}})
 	if err != nil {
 		return nil, err
 	}
-	crds := installed.CRDObjects()
+	var crds []*unstructured.Unstructured
 	for _, file := range own {
 		values, problem := decode.Values(decode.Stream(bytes.NewReader(file.File.Data)))
 		if problem != nil {
@@ -162,8 +177,17 @@ func capabilitiesFor(chart *helm.Chart, own []helm.CRD, o Options) (*common.Capa
 			}
 		}
 	}
-	names, err := apiVersions(o.Kubernetes, crds)
-	return &common.Capabilities{KubeVersion: *version, APIVersions: names, HelmVersion: common.DefaultCapabilities.HelmVersion}, err
+	return append(crds, installed.CRDObjects()...), nil
+}
+
+// capabilitiesFor describes a cluster with crds.
+func capabilitiesFor(version string, crds []*unstructured.Unstructured) (*common.Capabilities, error) {
+	parsed, err := common.ParseKubeVersion(version)
+	if err != nil {
+		return nil, err
+	}
+	names, err := apiVersions(version, crds)
+	return &common.Capabilities{KubeVersion: *parsed, APIVersions: names, HelmVersion: common.DefaultCapabilities.HelmVersion}, err
 }
 
 // bundleOf joins the rendered files in the order of `helm template`.

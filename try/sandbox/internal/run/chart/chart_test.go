@@ -43,7 +43,7 @@ func chartWith(t *testing.T, template string) Options {
 			t.Fatal(err)
 		}
 	}
-	return Options{Path: root, Release: "a", Kubernetes: "1.34", ClaimedVersion: "1.34.0", Now: installed, Warnings: io.Discard}
+	return Options{Path: root, Release: "a", Kubernetes: "1.34", Now: installed, Warnings: io.Discard}
 }
 
 // rendered returns the list at the key `data` of the chart's template.

@@ -28,7 +28,7 @@ func apiVersions(version string, crds []*unstructured.Unstructured) ([]string, e
 		return nil, fmt.Errorf("%q is no version of Kubernetes", version)
 	}
 	kinds := []schema.GroupVersionKind{ // client-go has no types for these
-		{Group: "apiextensions.k8s.io", Version: "v1", Kind: "CustomResourceDefinition"},
+		{Group: "apiextensions.k8s.io", Version: "v1", Kind: definitionKind},
 		{Group: "apiregistration.k8s.io", Version: "v1", Kind: "APIService"},
 	}
 	for kind, goType := range scheme.Scheme.AllKnownTypes() {
