@@ -53,6 +53,7 @@ class TestComponent:
         run = host.run_script("tools/setup/component", "kubernetes-1.2")
         assert (run.returncode, run.out) == (2, "")
         assert "1.2 is not supported; choose one of " + " ".join(host.checksums) in run.err
+        assert " 1.37 1.38 or " in run.err
         assert "set KUBEBUILDER_ASSETS" in run.err
 
     def test_the_ptah_example_installs_postgresql(self, host):
@@ -79,6 +80,7 @@ class TestComponent:
         assert not os.path.exists(self.server(host))
 
 
+@pytest.mark.nightly
 class TestPrefetch:
     def test_the_sandbox_is_downloaded_while_try_compiles(self, host):
         # Each side fails unless the other one starts before it ends.
@@ -378,6 +380,7 @@ class TestInstall:
         assert not os.path.exists(os.path.join(host.clone, ".stopgap/go"))
 
 
+@pytest.mark.nightly
 class TestConda:
     @pytest.fixture(autouse=True)
     def set_up(self, host):
@@ -470,6 +473,7 @@ class TestBuildGo:
         assert "downloading" not in run.err
 
 
+@pytest.mark.nightly
 class TestAction:
     """Runs the script behind action.yml against a release in a directory."""
 
@@ -498,6 +502,7 @@ class TestAction:
         assert host.calls("elsewhere/into/stopgap") == []
 
 
+@pytest.mark.nightly
 class TestFreshDebian:
     """Covers the set-up. Only tools/nightly enters a real system."""
 
@@ -554,6 +559,7 @@ class TestNightly:
                        '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(host.clone, name), 0o755)
 
+    @pytest.mark.nightly
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self, host):
         run = host.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
         stages = host.run_script("tools/nightly", "--list").out.split()
