@@ -1,5 +1,6 @@
 #include "try/commands/check.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "absl/algorithm/container.h"
@@ -15,6 +16,7 @@
 #include "try/config/edit.h"
 #include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
+#include "try/results/premises.h"
 #include "try/results/screen.h"
 #include "try/results/verdict.h"
 #include "try/search/executor.h"
@@ -74,7 +76,9 @@ absl::StatusOr<std::vector<std::string>> Confirm(const SearchView& search, const
 // `planned` is the number of runs in the workload's plan.
 void SetReadiness(size_t planned, reports::Result& result) {
   if (!result.causes().empty()) {
-    reports::SetVerdict(reports::CampaignReport::failed, "1 bug without any fault", result);
+    reports::SetVerdict(reports::CampaignReport::failed,
+                        reports::Plural(result.causes_size(), "bug") + " without any fault",
+                        result);
     return;
   }
   if (result.inconclusive().empty()) {
@@ -94,6 +98,28 @@ std::string ReadinessText(const std::vector<reports::Result>& results) {
     return one.campaign().verdict() == reports::CampaignReport::passed;
   });
   return absl::StrCat("ready in ", ready, " of ", results.size(), " workloads");
+}
+
+// Returns a line for each invariant whose subject no workload's reference run has.
+std::string VacuousText(const std::vector<reports::Result>& results) {
+  reports::CampaignReport all;
+  for (const reports::Result& one : results)
+    all.mutable_premises()->MergeFrom(one.campaign().premises());
+  FoldPremises(all);
+  std::string text;
+  for (const std::string& line : VacuousInvariantsIn(all, "a run without faults"))
+    absl::StrAppend(&text, line, "\n");
+  return text;
+}
+
+// Returns the next step after a finding about an invariant, or "" if there is none.
+std::string AdviceOnViolations(const RunRecord& run, const reports::Result& result) {
+  const auto violates = [](const auto& moment) { return !moment.violations().empty(); };
+  const bool lasts = std::ranges::any_of(run.converged, violates);
+  if (result.causes().empty() || (!lasts && std::ranges::none_of(run.writes, violates))) return "";
+  return absl::StrCat(
+      lasts ? "" : "If an invariant must hold only at the end, move it to converged-invariant.\n",
+      "`stopgap try` saves a schedule for each finding.\n\n");
 }
 
 // What `check` has learnt about the workloads so far.
@@ -123,7 +149,7 @@ absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, 
   reports::Result result = tester.Collect(search);
   if (options.test.is_verbose || options.pauses)
     PrintDetails(search, trial.output, history, result);
-  reports::Print(FindingsText(result));
+  reports::Print(FindingsText(result) + AdviceOnViolations(*reference.run, result));
   SetReadiness(exploration.selection.planned.size(), result);
   if (reference.status.ok())
     result.mutable_campaign()->set_reference_file(tester.Save(search, result.headline()));
@@ -174,7 +200,8 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   }
   for (const std::string& line : CostOf(preview.plans, /*may_shorten=*/true)) base::Warn(line);
   reports::Print(absl::StrCat(WorkloadsText(results), absl::StrJoin(preview.assumptions, ""),
-                              OmissionsText(results), "verdict: ", ReadinessText(results), "\n"));
+                              OmissionsText(results), VacuousText(results),
+                              "verdict: ", ReadinessText(results), "\n"));
   return ExitCodeOf(results);
 }
 

@@ -9,6 +9,7 @@
 #include "reports/render/terminal.h"
 #include "reports/result.h"
 #include "try/results/output.h"
+#include "try/results/premises.h"
 #include "try/results/result.h"
 #include "try/results/schedule_file.h"
 #include "try/results/screen.h"
@@ -59,6 +60,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   }
   reports::Result all =
       is_single ? workloads[0] : CombineWorkloads(workloads, options.unused_rules);
+  // A shard lacks the runs of the others, and a replay has only those of its schedules.
+  const bool is_whole_campaign = !options.shard && options.files != nullptr;
+  const std::string vacuous = is_whole_campaign ? NameVacuousInvariants(all) : "";
 
   std::string page = options.outputs.html;
   for (reports::CauseReport* finding : reports::FindingsOf(all)) {
@@ -80,8 +84,8 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     const std::string coverage = reports::CoverageLine(all.campaign());
     reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads), coverage,
                                 coverage.empty() ? "" : "\n", UnjudgedText(all),
-                                OmissionsText(workloads), report, "verdict: ", all.headline(),
-                                "\n"));
+                                OmissionsText(workloads), vacuous, report,
+                                "verdict: ", all.headline(), "\n"));
   }
 
   if (!options.shard) {

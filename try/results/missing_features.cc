@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "reports/result.h"
+#include "try/oracles/reference/errors.h"
 
 namespace try_ {
 namespace {
@@ -14,6 +15,8 @@ constexpr char kApplicationNote[] = "application: ";
 constexpr char kUnansweredNote[] = "unanswered: ";
 constexpr char kUncomparedNote[] = "not compared with a direct creation: ";
 constexpr char kWarningNote[] = "warning: ";
+constexpr char kRefusedNote[] = "refused: ";
+constexpr char kPendingNote[] = "pending: ";
 
 void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) {
   for (const protocol::MissingFeature& feature : run.observations.missing_features()) {
@@ -23,6 +26,16 @@ void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) 
     notes.insert(kApplicationNote + note);
   for (const std::string& call : run.observations.unanswered_calls())
     notes.insert(kUnansweredNote + call);
+}
+
+// Adds what is stuck in a reference run, but has not kept the controller from its work.
+void CollectHarmlessObstacles(const Reference& reference, std::set<std::string>& notes) {
+  for (const std::string& line : RefusedCleanups(reference.run->observations))
+    notes.insert(kRefusedNote + line);
+  if (!reference.status.ok() || !reference.success.IsProven()) return;
+  for (const protocol::StuckPod& pod : reference.health.stuck_pods) {
+    if (pod.is_own()) notes.insert(kPendingNote + OneLine(StuckPodText(pod)));
+  }
 }
 
 // Returns a line that counts the notes with a prefix and quotes the first, or "" if there is none.
@@ -40,7 +53,10 @@ std::string CountedNotes(const std::set<std::string>& notes, const char* prefix,
 
 void AddMissingFeatures(const SearchView& search, reports::Result& result) {
   std::set<std::string> notes;
-  if (search.reference.run != nullptr) CollectMissingFeatures(*search.reference.run, notes);
+  if (search.reference.run != nullptr) {
+    CollectMissingFeatures(*search.reference.run, notes);
+    CollectHarmlessObstacles(search.reference, notes);
+  }
   for (const RunResult& run : search.exploration.results) {
     for (const Segment& segment : run.history) CollectMissingFeatures(*segment.record, notes);
   }
@@ -58,9 +74,11 @@ void AddMissingFeatures(const SearchView& search, reports::Result& result) {
 std::string MissingFeaturesText(const std::set<std::string>& notes) {
   std::string text = CountedNotes(notes, kWarningNote, "stopped error");
   for (const std::string& note : notes) {
-    if (note.starts_with(kApplicationNote)) absl::StrAppend(&text, note, "\n");
+    if (note.starts_with(kApplicationNote) || note.starts_with(kPendingNote))
+      absl::StrAppend(&text, note, "\n");
   }
-  return absl::StrCat(text, CountedNotes(notes, kUnansweredNote, "call"),
+  return absl::StrCat(text, CountedNotes(notes, kRefusedNote, "request"),
+                      CountedNotes(notes, kUnansweredNote, "call"),
                       CountedNotes(notes, kUncomparedNote, "edit"),
                       CountedNotes(notes, kNotImitated, "feature"));
 }

@@ -14,7 +14,8 @@
 namespace try_ {
 
 // Adds a note for each such feature of the reference run or of a tested run, with its remedy.
-// Also adds those on the application, and the warnings and uncompared edits of the reference run.
+// Also adds those on the application, and the warnings, the harmless obstacles and the uncompared
+// edits of the reference run.
 void AddMissingFeatures(const SearchView& search, reports::Result& result);
 
 // Returns the lines for those notes among `notes`. A kind that may have many gets one line, which

@@ -86,19 +86,26 @@ void Output::WarnOfTakenPorts(const RunRecord& run) const {
 void Output::WarnOfFailedCalls(const Reference& reference) const {
   constexpr size_t kListedMax = 3;
   if (reference.run == nullptr) return;
+  const bool has_worked = reference.status.ok() && reference.success.IsProven();
+  std::vector<std::string> stuck;
+  for (const protocol::StuckPod& pod : reference.health.stuck_pods) {
+    stuck.push_back(absl::StrCat(
+        StuckPodText(pod), pod.last_line().empty() ? "" : "; its last line: ", pod.last_line()));
+  }
+  if (!has_worked || reference.is_inconclusive()) WarnOfEach("stuck Pod", stuck);
   WarnOfTakenPorts(*reference.run);
   const protocol::Observations& observed = reference.run->observations;
   const std::vector<protocol::Unreachable>& calls = reference.health.unreachable;
   for (size_t at = 0; at < std::min(calls.size(), kListedMax); ++at) {
     Warn(UnreachableText(calls[at]));
+    if (MayAwaitStuckPod(calls[at], reference.health)) continue;
     base::Warn("to serve that call, the project file needs " + SettingsFor(calls[at]));
   }
   if (calls.size() > kListedMax)
     base::Warn("and " + reports::Plural(calls.size() - kListedMax, "more unreachable server"));
   for (const std::string& call : observed.unanswered_calls())
     Warn("`rest-api` could not answer " + call);
-  // A working controller may expect errors, such as "already exists".
-  if (reference.status.ok() && reference.success.IsProven()) return;
+  if (has_worked) return;  // A working controller may expect errors, such as "already exists".
   WarnOfEach("failed call", {observed.failed_calls().begin(), observed.failed_calls().end()});
 }
 

@@ -37,7 +37,8 @@ class Output {
   // These return the redacted results of UnreachableText and SettingsToReach.
   std::string TextOfUnreachable(const protocol::Unreachable& call) const;
   std::string SettingsFor(protocol::Unreachable call) const;
-  // Prints the controller's calls that have reached no server, had no answer or were rejected.
+  // Prints the stuck Pods of a reference run that has not worked, and the controller's calls that
+  // have reached no server, had no answer or were rejected.
   void WarnOfFailedCalls(const Reference& reference) const;
 
   // These print to standard output.

@@ -22,6 +22,7 @@
 #include "try/results/missing_features.h"
 #include "try/results/places.h"
 #include "try/results/position.h"
+#include "try/results/premises.h"
 #include "try/results/schedule_file.h"
 #include "try/results/shard.h"
 #include "try/search/redactor.h"
@@ -577,6 +578,7 @@ reports::Result ResultOf(const SearchView& search, const std::vector<std::string
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);
+  AddPremises(search, result);
   AddPassedDifferences(search, *result.mutable_campaign());
   if (search.exploration.late_write) AddLateWrite(*search.exploration.late_write, result);
   return result;

@@ -45,8 +45,11 @@ Executor::Executor(Plan plan, const Reference& reference, Session& session)
   if (reference.old_version != nullptr)
     found_.upgrade_effects =
         EffectsOfUpgrade(*reference.old_version, session.pool(), session.snapshots());
-  if (plan_.first().empty())
+  if (!reference.permits_faults) {
+    found_.incomplete.push_back("no faults were injected, because the reference run failed");
+  } else if (plan_.first().empty()) {
     found_.incomplete.push_back("none of the selected faults applies to this workload");
+  }
 }
 
 void Executor::CheckDeterminism() {

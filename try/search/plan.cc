@@ -36,6 +36,7 @@ Plan::Plan(const Reference& reference, Session& session)
       oracle_(*reference.oracle),
       snapshots_(session.snapshots()),
       reference_(*reference.run) {
+  if (!reference.permits_faults) return;
   for (const WriteRecord& write : reference_.writes) usual_.insert(GroupOf(write));
   const std::string& start = planner_.options().start;
   Continue({}, first_);

@@ -32,11 +32,29 @@ absl::Status CheckControllerWrote(const RunRecord& record) {
   return absl::OkStatus();
 }
 
-absl::Status InvariantError(const protocol::InvariantResult& violation, const std::string& advice) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("the reference run violates the invariant ", violation.invariant(),
-                   violation.object().empty() ? "" : ": ", violation.object(),
-                   violation.error().empty() ? "" : ": ", violation.error(), advice));
+using Violations = std::vector<const protocol::InvariantResult*>;
+
+Violations AllViolationsIn(const RunRecord& record) {
+  Violations all;
+  for (const WriteRecord& write : record.writes) {
+    for (const protocol::InvariantResult& one : write.violations()) all.push_back(&one);
+  }
+  for (const protocol::Converged& point : record.converged) {
+    for (const protocol::InvariantResult& one : point.violations()) all.push_back(&one);
+  }
+  return all;
+}
+
+// Without a fault, an invariant that cannot be evaluated is more likely wrong than the controller.
+absl::Status CheckEvaluated(const RunRecord& record) {
+  for (const protocol::InvariantResult* one : AllViolationsIn(record)) {
+    if (one->error().empty()) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot evaluate the invariant ", one->invariant(),
+                     one->object().empty() ? "" : " for ", one->object(), ": ", one->error(),
+                     "\n  Correct a misspelt key, or guard an optional one with has() or `in`."));
+  }
+  return absl::OkStatus();
 }
 
 // Returns an error if the workload or the invariants do not fit the reference run.
@@ -52,7 +70,6 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
                                                    missing->verb()));
   }
   for (const protocol::Converged& point : record.converged) {
-    if (!point.violations().empty()) return InvariantError(point.violations(0), "");
     if (point.states().empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
         "the rule's state ", point.states(0), " also holds without faults; make it more specific"));
@@ -62,15 +79,7 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
       std::none_of(record.writes.begin(), record.writes.end(), IsFaultTarget)) {
     return absl::InvalidArgumentError("focus selects no write of the reference run");
   }
-  for (const WriteRecord& write : record.writes) {
-    if (write.violations().empty()) continue;
-    return InvariantError(
-        write.violations(0),
-        absl::StrCat(
-            "\n  It does not hold after \"", write.verb(), " ", TitleOf(snapshots.SubjectOf(write)),
-            "\". If it must hold only after convergence, move it to converged-invariant."));
-  }
-  return absl::OkStatus();
+  return CheckEvaluated(record);
 }
 
 // Returns an error if the API server keeps rejecting a write as invalid. The controller then cannot
@@ -97,6 +106,14 @@ absl::Status CheckHealth(const Health& health) {
   return absl::InvalidArgumentError(absl::StrCat("in the reference run, ", health.problems[0].text,
                                                  "\n  No fault was injected.",
                                                  are_errors ? remedy : ""));
+}
+
+// A violated invariant is a finding whatever else is wrong. SQL that runs twice, for example, often
+// fails an `expect` too.
+absl::Status CheckHealthUnlessViolated(Reference& reference) {
+  if (AllViolationsIn(*reference.run).empty()) return CheckHealth(reference.health);
+  reference.permits_faults = reference.health.problems.empty();
+  return absl::OkStatus();
 }
 
 // Returns the error for a reference run that has not converged. What the controller could not do
@@ -208,7 +225,7 @@ absl::Status AdoptRun(const RunRecord* run, Session& session, Reference& referen
     return status;
   }
   RETURN_IF_ERROR(CheckNoInvalidWrites(judged, session.snapshots()));
-  return CheckHealth(reference.health);
+  return CheckHealthUnlessViolated(reference);
 }
 
 absl::Status RunOldVersion(Session& session, Reference& reference) {
@@ -218,6 +235,10 @@ absl::Status RunOldVersion(Session& session, Reference& reference) {
   absl::Status status =
       record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
   status.Update(CheckInputs(*record, session.snapshots()));
+  if (const Violations violations = AllViolationsIn(*record); !violations.empty()) {
+    status.Update(absl::InvalidArgumentError("the old version violates the invariant " +
+                                             violations[0]->invariant()));
+  }
   reference.old_version = record;
   if (status.ok()) return status;
   return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
@@ -289,9 +310,9 @@ absl::Status FillReference(Session& session, Reference& reference) {
   PlanExperiments(run, session, *reference.oracle);
   AddOpaqueFiles(run, Rules(RulesOf(session.campaign())), snapshots, reference.rules,
                  reference.health);
-  RETURN_IF_ERROR(CheckHealth(reference.health));
+  RETURN_IF_ERROR(CheckHealthUnlessViolated(reference));
   if (session.campaign().has_upgrade_from()) RETURN_IF_ERROR(RunOldVersion(session, reference));
-  if (!EndlessDeletionsIn(run, session).empty()) {
+  if (reference.permits_faults && !EndlessDeletionsIn(run, session).empty()) {
     reference.health.problems =
         ProblemsBesideDeletions(run, Rules(RulesOf(session.campaign())), reference.rules);
   }

@@ -33,6 +33,9 @@ struct Reference {
   std::vector<WriteTarget> targets = {};   // One for each write of the run.
   std::vector<std::string> labels = {};    // The same.
   const RunRecord* old_version = nullptr;  // The run of `upgrade-from`, if that is set.
+  // False if the run violates an invariant, and also has a problem. That violation is a finding,
+  // but no other run can be compared with this one.
+  bool permits_faults = true;
 
   bool is_inconclusive() const { return !health.problems.empty(); }
 };

@@ -122,7 +122,7 @@ Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& r
       .rated = plan.rated(), .order = order.indexes, .is_limited = order.is_limited};
   std::vector<PlannedRun> runs;
   for (const size_t i : order.indexes) runs.push_back(plan.first().at(i));
-  ExplainUnplanned(plan, runs, reference, session, selection);
+  if (reference.permits_faults) ExplainUnplanned(plan, runs, reference, session, selection);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
   std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());
   absl::c_iota(by_kind, 0);

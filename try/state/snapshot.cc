@@ -183,6 +183,17 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const Subject& family
   return object;
 }
 
+// The objects that it names may be gone too, so no symbol tells their UIDs and names apart.
+const Object& SnapshotStore::ConvertDeleted(const StoredObject& stored) {
+  const protocol::Facts& facts = stored.facts;
+  Renames renames;
+  if (!facts.generated().empty()) renames.emplace_back(facts.name(), facts.generated());
+  if (const std::string owner = StableName("", facts.owner_name()); owner != facts.owner_name())
+    renames.emplace_back(facts.owner_name(), owner);
+  for (const std::string& uid : stored.uids) renames.emplace_back(uid, "*");
+  return Convert(stored, FamilyOf(Renamed(StoredNameOf(facts), renames)), renames, "deleted");
+}
+
 Subject SnapshotStore::CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const {
   const auto fresh = [](const auto&...) -> std::string { return kRandom; };
   // A command keeps its text when the objects that it names are gone.
@@ -229,6 +240,11 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     object.is_garbage = is_garbage;
     // Two kinds of different groups may have one name.
     while (!snapshot.objects.emplace(subject, &object).second) subject.name += "'";
+  }
+  for (const protocol::CreatedObject& created : stored.created()) {
+    if (created.digest().empty()) continue;
+    const StoredObject& last = Read(created.digest());
+    if (IsCompared({&last.facts}, mask_)) snapshot.deleted.push_back(&ConvertDeleted(last));
   }
   for (const auto& [key, version] : stored.versions()) snapshot.versions.push_back(version);
   if (!stored.external().empty()) {

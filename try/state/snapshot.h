@@ -56,6 +56,9 @@ struct Snapshot {
   std::string external_digest;
   // Whether it includes running programs or volumes. No other snapshot then has its key.
   bool has_hidden_state = false;
+  // The last states of the objects that the history has created and deleted, if an expression reads
+  // them. No oracle compares them, and they are not part of `key`.
+  std::vector<const Object*> deleted;
 
   // These return null if there is no such object.
   const Object* Find(const Subject& subject) const;
@@ -117,6 +120,7 @@ class SnapshotStore {
   Snapshot Load(const std::string& id);
   Object& Convert(const StoredObject& stored, const Subject& family, const Renames& renames,
                   const std::string& context);
+  const Object& ConvertDeleted(const StoredObject& stored);
   Subject CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const;
   std::string GeneratedName(const std::string& kind, const std::string& name) const;
   std::string StableName(const std::string& kind, const std::string& name) const;

@@ -1,5 +1,6 @@
 #include "try/oracles/checks/progress.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -34,6 +35,23 @@ Difference ViolationAt(int64_t step, const protocol::InvariantResult& violation,
           .field = violation.invariant(),
           .found = violation.error().empty() ? violation.values() : violation.error(),
           .step = step};
+}
+
+// Returns the violations at each of a run's writes, or at each of its convergence points.
+Differences ViolationsAtEach(const auto& moments, const SnapshotStore& snapshots) {
+  Differences all;
+  for (const auto& moment : moments) {
+    for (const protocol::InvariantResult& violation : moment.violations())
+      all.push_back(ViolationAt(moment.step(), violation, snapshots));
+  }
+  return all;
+}
+
+bool HasSameViolation(const Differences& all, const Difference& wanted) {
+  return std::ranges::any_of(all, [&](const Difference& one) {
+    return one.field == wanted.field && one.object == wanted.object && one.found == wanted.found &&
+           one.step == wanted.step;
+  });
 }
 
 std::string SymptomOf(const protocol::HotLoop& loop) {
@@ -137,6 +155,12 @@ std::optional<Difference> CheckNotLate(const Stage& expected, const Stage& stage
 
 }  // namespace
 
+Differences ViolationsIn(const RunRecord& reference, const SnapshotStore& snapshots) {
+  Differences all = ViolationsAtEach(reference.writes, snapshots);
+  Append(ViolationsAtEach(reference.converged, snapshots), all);
+  return all;
+}
+
 Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
                       const std::vector<const WriteRecord*>& fault_effects) {
   Differences differences;
@@ -149,6 +173,9 @@ Differences CheckRuns(const History& history, const RunRecord& reference, Snapsh
       Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
     for (Difference& one : differences) one.step = step;
   }
+  // A violation that needs no fault would otherwise lead each finding, and hide the others.
+  const Differences usual_at_writes = ViolationsAtEach(reference.writes, snapshots);
+  const Differences usual_at_rest = ViolationsAtEach(reference.converged, snapshots);
   // For each current violation, whether the fault has begun it.
   std::map<std::vector<std::string>, bool> violated;
   for (const Segment& segment : history) {
@@ -159,15 +186,18 @@ Differences CheckRuns(const History& history, const RunRecord& reference, Snapsh
         const std::vector key = {violation.invariant(), violation.object(), violation.values()};
         violated[key] =
             earlier.contains(key) ? earlier.at(key) : absl::c_linear_search(fault_effects, &write);
-        differences.push_back(ViolationAt(write.step(), violation, snapshots));
-        if (violated[key]) differences.back().when = {Qualifier::kByFault};
+        Difference one = ViolationAt(write.step(), violation, snapshots);
+        if (violated[key]) one.when = {Qualifier::kByFault};
+        if (!HasSameViolation(usual_at_writes, one)) differences.push_back(one);
       }
       CheckNotDeposed(write, snapshots, differences);
     }
     for (size_t i = 0; i < segment.converged; ++i) {
       const protocol::Converged& point = segment.record->converged[i];
-      for (const protocol::InvariantResult& violation : point.violations())
-        differences.push_back(ViolationAt(point.step(), violation, snapshots));
+      for (const protocol::InvariantResult& violation : point.violations()) {
+        const Difference one = ViolationAt(point.step(), violation, snapshots);
+        if (!HasSameViolation(usual_at_rest, one)) differences.push_back(one);
+      }
       if (point.verify_failure().empty()) continue;
       differences.push_back({.kind = kVerify,
                              .object = {Subject::Type::kCluster},

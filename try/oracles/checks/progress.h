@@ -8,8 +8,11 @@
 
 namespace try_ {
 
-// Returns the violated invariants and a former leader's writes. Unless the history ends in a crash,
-// it also returns why its last run did not finish, and the rejections that `reference` lacks.
+// Returns the violated invariants of a run without faults.
+Differences ViolationsIn(const RunRecord& reference, const SnapshotStore& snapshots);
+
+// Returns the violations that `reference` lacks, and a former leader's writes. Unless the history
+// ends in a crash, it also returns why its last run did not finish, and its new rejections.
 // A violation that one of `fault_effects` begins has that qualifier until the cluster converges.
 Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
                       const std::vector<const WriteRecord*>& fault_effects = {});

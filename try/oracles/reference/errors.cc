@@ -197,27 +197,32 @@ Problems RejectedControllerWrites(const RunRecord& run) {
   return problems;
 }
 
-Problem BlockedWriteProblem(const protocol::BlockedWrite& write) {
+std::string BlockedWriteText(const protocol::BlockedWrite& write) {
   const std::string action = absl::StrCat(write.verb(), " ", write.kind(), " ");
   if (write.is_discarded()) {
-    return ErrorProblem(absl::StrCat(
-        "the ", write.actor(), "'s request to ", action,
-        JoinPath({write.namespace_(), write.name(), write.subresource()}),
-        " has no effect, so the built-in controllers cannot proceed; the API server or a webhook "
-        "discards the change"));
+    return absl::StrCat("the ", write.actor(), "'s request to ", action,
+                        JoinPath({write.namespace_(), write.name(), write.subresource()}),
+                        " has no effect, so that object cannot proceed; the API server or a "
+                        "webhook discards the change");
   }
-  return ErrorProblem(absl::StrCat("the ", write.actor(), " cannot ", action,
-                                   JoinPath({write.namespace_(), write.name()}), ": ",
-                                   write.message()));
+  return absl::StrCat("the ", write.actor(), " cannot ", action,
+                      JoinPath({write.namespace_(), write.name()}), ": ", write.message());
+}
+
+// Admission may keep an object on purpose, and the workload's Pods run all the same.
+bool IsRefusedCleanup(const protocol::BlockedWrite& write) {
+  return !write.is_discarded() &&
+         (write.verb() == "delete" || write.actor().ends_with("garbage collector"));
 }
 
 // A deletion may end the attempts without resolving their cause.
 Problems BlockedClusterWrites(const Observations& observed) {
   Problems problems;
-  if (observed.has_blocked_write())
-    problems.push_back(BlockedWriteProblem(observed.blocked_write()));
-  if (observed.has_blocked_write_at_deletion())
-    problems.push_back(BlockedWriteProblem(observed.blocked_write_at_deletion()));
+  for (const auto* writes : {&observed.blocked_writes(), &observed.blocked_writes_at_deletion()}) {
+    for (const protocol::BlockedWrite& write : *writes) {
+      if (!IsRefusedCleanup(write)) problems.push_back(ErrorProblem(BlockedWriteText(write)));
+    }
+  }
   return problems;
 }
 
@@ -239,6 +244,14 @@ Problems ErrorsIn(const RunRecord& run) {
   Problems problems = Sorted(std::move(unserved));
   Append(Sorted(std::move(others)), problems);
   return problems;
+}
+
+std::vector<std::string> RefusedCleanups(const Observations& observed) {
+  std::vector<std::string> lines;
+  for (const protocol::BlockedWrite& write : observed.blocked_writes()) {
+    if (IsRefusedCleanup(write)) lines.push_back(OneLine(BlockedWriteText(write)));
+  }
+  return lines;
 }
 
 std::string HotLoopText(const protocol::HotLoop& loop) {

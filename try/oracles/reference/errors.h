@@ -6,6 +6,7 @@
 #define TRY_ORACLES_REFERENCE_ERRORS_H_
 
 #include <string>
+#include <vector>
 
 #include "try/oracles/reference/problem.h"
 #include "try/sandbox/run.h"
@@ -24,6 +25,10 @@ std::string HotLoopText(const protocol::HotLoop& loop);
 
 // Returns the problem for one of protocol::Observations::panics.
 Problem PanicProblem(const std::string& line);
+
+// Returns a line for each deletion of a built-in controller, and each request of the garbage
+// collector, that is still refused at the end of a run. None of them is a problem.
+std::vector<std::string> RefusedCleanups(const protocol::Observations& observed);
 
 }  // namespace try_
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "try/oracles/reference/errors.h"
@@ -25,7 +26,8 @@ Health HealthOf(const RunRecord& run) {
   Readiness readiness = ReadinessOf(observed.views());
   Health health = {.problems = ErrorsIn(run),
                    .conditions = std::move(readiness.conditions),
-                   .unreachable = {observed.unreachable().begin(), observed.unreachable().end()}};
+                   .unreachable = {observed.unreachable().begin(), observed.unreachable().end()},
+                   .stuck_pods = {observed.stuck_pods().begin(), observed.stuck_pods().end()}};
   if (observed.app_stub_has_no_files()) {
     health.conditions.emplace_back(
         "app-stub wrote no file in $STUB_DIR, so its state is not compared");
@@ -87,10 +89,22 @@ void ExcuseStoppedErrors(const protocol::Observations& observed, Health& health)
   health.problems.clear();
 }
 
+std::string StuckPodText(const protocol::StuckPod& pod) {
+  return absl::StrCat(pod.is_own() ? "the controller's " : "", pod.name(), " ", pod.cause());
+}
+
+bool MayAwaitStuckPod(const protocol::Unreachable& call, const Health& health) {
+  return !call.object().empty() && !health.stuck_pods.empty();
+}
+
 std::string WithCauseOrRemedy(const Problem& problem, const Health& health) {
   if (!problem.cause.empty()) return absl::StrCat(problem.text, "; it ", problem.cause);
-  if (ConcernsTheOutcome(problem) && !health.unreachable.empty())
+  if (!ConcernsTheOutcome(problem)) return problem.text;
+  if (!health.unreachable.empty() && !MayAwaitStuckPod(health.unreachable[0], health))
     return absl::StrCat(problem.text, "; ", UnreachableText(health.unreachable[0]));
+  const bool names_pod = problem.lacks_input || absl::StrContains(problem.text, "Pod/");
+  if (!health.stuck_pods.empty() && !names_pod)
+    return absl::StrCat(problem.text, "; ", OneLine(StuckPodText(health.stuck_pods[0])));
   if (problem.kind != Problem::Kind::kUnready) return problem.text;
   const char* remedy = problem.lacks_input ? "create what it needs with `apply: [FILE]`, or " : "";
   return absl::StrCat(problem.text, "; ", remedy,

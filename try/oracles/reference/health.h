@@ -22,6 +22,7 @@ struct Health {
   // As in Readiness. It may end with a note on the application stub.
   std::vector<std::string> conditions = {};
   std::vector<protocol::Unreachable> unreachable = {};
+  std::vector<protocol::StuckPod> stuck_pods = {};
   std::vector<std::string> warnings = {};  // See ExcuseStoppedErrors.
 };
 
@@ -37,6 +38,12 @@ Problem OpaqueFileProblem(const std::string& path);
 // Turns the logged errors that no longer recur into warnings, unless there is another problem or a
 // call to the application has failed. Call it only for a run with evidence of success.
 void ExcuseStoppedErrors(const protocol::Observations& observed, Health& health);
+
+// Returns a sentence such as "Pod/shop/a cannot start: ...". It has none of the Pod's output.
+std::string StuckPodText(const protocol::StuckPod& pod);
+
+// Returns whether a call may have failed only because a Pod behind its address is stuck.
+bool MayAwaitStuckPod(const protocol::Unreachable& call, const Health& health);
 
 // Returns the text of one of `health.problems`, followed by what else was observed to be stuck or
 // out of reach, or else by the rule that would accept it.

@@ -212,12 +212,22 @@ TEST(HealthTest, APodCountsIfItIsRejectedOnce) {
 TEST(HealthTest, TheBuiltInControllersMustNotBeBlocked) {
   const std::string write =
       " {actor: 'kubelet' verb: 'patch' kind: 'Pod' name: 'a' subresource: 'status' ";
-  for (const char* field : {"blocked_write", "blocked_write_at_deletion"}) {
+  for (const char* field : {"blocked_writes", "blocked_writes_at_deletion"}) {
     EXPECT_THAT(ProblemsOf(field + write + "message: 'no'}"),
                 ElementsAre("the kubelet cannot patch Pod a: no"));
   }
-  EXPECT_THAT(ProblemsOf("blocked_write" + write + "is_discarded: true}"),
+  EXPECT_THAT(ProblemsOf("blocked_writes" + write + "is_discarded: true}"),
               ElementsAre(HasSubstr("the kubelet's request to patch Pod a/status has no effect")));
+}
+
+TEST(HealthTest, ARefusedCleanupIsNoProblemAndHidesNone) {
+  const std::string cleanups =
+      "blocked_writes {actor: 'TTL controller' verb: 'delete' kind: 'Job' name: 'a'} "
+      "blocked_writes {actor: 'garbage collector' verb: 'patch' kind: 'Secret' name: 'b'} ";
+  EXPECT_THAT(ProblemsOf(cleanups), IsEmpty());
+  EXPECT_THAT(ProblemsOf(cleanups + "blocked_writes {actor: 'job controller' verb: 'create' "
+                                    "kind: 'Pod' name: 'c' message: 'no'}"),
+              ElementsAre("the job controller cannot create Pod c: no"));
 }
 
 TEST(HealthTest, OnlyALastingRefusalIsAProblem) {
@@ -310,7 +320,7 @@ TEST(ReadinessTest, TheCauseLeadsToTheDeepestStuckObject) {
   EXPECT_EQ(explain("obstacle {kind: POD_FAILED exit_code: 3}"), pod + "exited with code 3");
   EXPECT_EQ(explain(Is("Ready", "False")), pod + "has Ready=False");
   EXPECT_EQ(
-      explain("", "blocked_write {verb: 'create' kind: 'Pod' message: 'no' owner_uids: 'job'}"),
+      explain("", "blocked_writes {verb: 'create' kind: 'Pod' message: 'no' owner_uids: 'job'}"),
       job + "cannot create a Pod: no");
   EXPECT_EQ(explain(Is("Ready", "True")),
             unready + "if that is intended, add a rule that matches {check: [unready], object: " +

@@ -92,9 +92,10 @@ bool IsTerminatingResource(const ObjectView& object) {
 
 // Returns a clause such as "cannot start: the Secret a does not exist".
 std::optional<std::string> ObstacleText(const ObjectView& object, const ClusterView& view) {
-  const protocol::BlockedWrite& write = view.blocked_write();
-  if (absl::c_linear_search(write.owner_uids(), object.uid()))
-    return absl::StrCat("cannot ", write.verb(), " a ", write.kind(), ": ", write.message());
+  for (const protocol::BlockedWrite& write : view.blocked_writes()) {
+    if (absl::c_linear_search(write.owner_uids(), object.uid()))
+      return absl::StrCat("cannot ", write.verb(), " a ", write.kind(), ": ", write.message());
+  }
   const protocol::Obstacle& obstacle = object.obstacle();
   const std::string detail = obstacle.message().empty() ? "" : ": " + obstacle.message();
   if (obstacle.kind() == protocol::Obstacle::POD_NOT_CREATED) return "cannot create a Pod" + detail;

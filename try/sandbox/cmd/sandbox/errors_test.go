@@ -206,20 +206,24 @@ spec:
 	}})
 	s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity")
 	expectReason(t, s, protocol.Ended_FINISHED)
-	blocked := s.ended.GetObservations().GetBlockedWrite()
+	all := s.ended.GetObservations().GetBlockedWrites()
+	if len(all) != 1 {
+		t.Fatalf("blocked writes: got %v, want one", all)
+	}
+	blocked := all[0]
 	expectEqual(t, "object of the blocked write", blocked.GetName(), "data-db-0")
 	expectEqual(t, "message of the blocked write", blocked.GetMessage(),
 		"the garbage collector has deleted it 5 times in a row")
 }
 
-// failuresIn returns the panics, the unserved APIs and the blocked write.
+// failuresIn returns the panics, the unserved APIs and the blocked writes.
 func failuresIn(observed *protocol.Observations) []string {
 	all := observed.GetPanics()
 	for _, api := range observed.GetUnservedApis() {
 		all = append(all, fmt.Sprintf("%s %s, %d streaks of plain lists",
 			api.Resource, api.GroupVersion, len(api.PlainLists)))
 	}
-	if w := observed.GetBlockedWrite(); w != nil {
+	for _, w := range observed.GetBlockedWrites() {
 		all = append(all, w.Actor+" "+w.Verb+" "+w.Kind)
 	}
 	return all

@@ -196,7 +196,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type Obstacle_Kind int32
@@ -254,7 +254,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -307,7 +307,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type Streak_End int32
@@ -356,7 +356,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
 }
 
 type Ended_Reason int32
@@ -414,7 +414,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type Failure_Source int32
@@ -473,7 +473,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
 }
 
 type Facts_Field_Type int32
@@ -522,7 +522,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0, 0}
 }
 
 type Request struct {
@@ -3063,12 +3063,14 @@ type Observations struct {
 	FailedWatch     string            `protobuf:"bytes,5,opt,name=failed_watch,json=failedWatch,proto3" json:"failed_watch,omitempty"`
 	UnservedApis    []*UnservedApi    `protobuf:"bytes,6,rep,name=unserved_apis,json=unservedApis,proto3" json:"unserved_apis,omitempty"`
 	RefusedRequests []*RefusedRequest `protobuf:"bytes,7,rep,name=refused_requests,json=refusedRequests,proto3" json:"refused_requests,omitempty"`
-	BlockedWrite    *BlockedWrite     `protobuf:"bytes,8,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"` // At the end of the run.
-	// At the last of the workload's deletions during which there was one.
-	BlockedWriteAtDeletion *BlockedWrite `protobuf:"bytes,9,opt,name=blocked_write_at_deletion,json=blockedWriteAtDeletion,proto3" json:"blocked_write_at_deletion,omitempty"`
-	BlockedStep            *BlockedStep  `protobuf:"bytes,10,opt,name=blocked_step,json=blockedStep,proto3" json:"blocked_step,omitempty"` // Absent if the workload is complete.
+	BlockedWrites   []*BlockedWrite   `protobuf:"bytes,8,rep,name=blocked_writes,json=blockedWrites,proto3" json:"blocked_writes,omitempty"` // At the end of the run.
+	// At the last of the workload's deletions during which there were any.
+	BlockedWritesAtDeletion []*BlockedWrite `protobuf:"bytes,9,rep,name=blocked_writes_at_deletion,json=blockedWritesAtDeletion,proto3" json:"blocked_writes_at_deletion,omitempty"`
+	BlockedStep             *BlockedStep    `protobuf:"bytes,10,opt,name=blocked_step,json=blockedStep,proto3" json:"blocked_step,omitempty"` // Absent if the workload is complete.
 	// Only for a run from the initial snapshot without a fault.
 	Unreachable []*Unreachable `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// Likewise. Those of the controller come first, and the Pods of one owner are listed once.
+	StuckPods []*StuckPod `protobuf:"bytes,33,rep,name=stuck_pods,json=stuckPods,proto3" json:"stuck_pods,omitempty"`
 	// The calls of the controller that its application has rejected, as sorted sentences.
 	FailedCalls []string `protobuf:"bytes,18,rep,name=failed_calls,json=failedCalls,proto3" json:"failed_calls,omitempty"`
 	// The calls for which Campaign.rest_api has no answer, each as "METHOD PATH: REASON". Sorted.
@@ -3088,7 +3090,8 @@ type Observations struct {
 	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"`
 	Impact          *Impact           `protobuf:"bytes,31,opt,name=impact,proto3" json:"impact,omitempty"` // Absent unless a fault of the cluster has begun.
 	// The number of WriteRecords that precede the moment from which Ended.fault_fired holds.
-	WritesBeforeFault uint32 `protobuf:"varint,32,opt,name=writes_before_fault,json=writesBeforeFault,proto3" json:"writes_before_fault,omitempty"`
+	WritesBeforeFault uint32     `protobuf:"varint,32,opt,name=writes_before_fault,json=writesBeforeFault,proto3" json:"writes_before_fault,omitempty"`
+	Premises          []*Premise `protobuf:"bytes,34,rep,name=premises,proto3" json:"premises,omitempty"` // Of both kinds of invariant, in their order.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -3172,16 +3175,16 @@ func (x *Observations) GetRefusedRequests() []*RefusedRequest {
 	return nil
 }
 
-func (x *Observations) GetBlockedWrite() *BlockedWrite {
+func (x *Observations) GetBlockedWrites() []*BlockedWrite {
 	if x != nil {
-		return x.BlockedWrite
+		return x.BlockedWrites
 	}
 	return nil
 }
 
-func (x *Observations) GetBlockedWriteAtDeletion() *BlockedWrite {
+func (x *Observations) GetBlockedWritesAtDeletion() []*BlockedWrite {
 	if x != nil {
-		return x.BlockedWriteAtDeletion
+		return x.BlockedWritesAtDeletion
 	}
 	return nil
 }
@@ -3196,6 +3199,13 @@ func (x *Observations) GetBlockedStep() *BlockedStep {
 func (x *Observations) GetUnreachable() []*Unreachable {
 	if x != nil {
 		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *Observations) GetStuckPods() []*StuckPod {
+	if x != nil {
+		return x.StuckPods
 	}
 	return nil
 }
@@ -3284,6 +3294,145 @@ func (x *Observations) GetWritesBeforeFault() uint32 {
 	return 0
 }
 
+func (x *Observations) GetPremises() []*Premise {
+	if x != nil {
+		return x.Premises
+	}
+	return nil
+}
+
+// A kind or a key of the external state that an invariant is about. An invariant says nothing about
+// what does not exist.
+type Premise struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Invariant     string                 `protobuf:"bytes,1,opt,name=invariant,proto3" json:"invariant,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`                          // "Job" or "externalState.postgres.roles.app".
+	HasExisted    bool                   `protobuf:"varint,3,opt,name=has_existed,json=hasExisted,proto3" json:"has_existed,omitempty"` // At any evaluation of the invariant in this run.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Premise) Reset() {
+	*x = Premise{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Premise) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Premise) ProtoMessage() {}
+
+func (x *Premise) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Premise.ProtoReflect.Descriptor instead.
+func (*Premise) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Premise) GetInvariant() string {
+	if x != nil {
+		return x.Invariant
+	}
+	return ""
+}
+
+func (x *Premise) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Premise) GetHasExisted() bool {
+	if x != nil {
+		return x.HasExisted
+	}
+	return false
+}
+
+// A Pod that cannot start or has a failing container, at the end of the run or when it was deleted.
+type StuckPod struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`   // "Pod/NAMESPACE/NAME".
+	Cause string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"` // "cannot start: the Secret a has no key b". It quotes no output.
+	// The last line of the container's output, if any. It is only for the terminal.
+	LastLine      string `protobuf:"bytes,3,opt,name=last_line,json=lastLine,proto3" json:"last_line,omitempty"`
+	IsOwn         bool   `protobuf:"varint,4,opt,name=is_own,json=isOwn,proto3" json:"is_own,omitempty"` // Whether it is a Pod of the controller.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StuckPod) Reset() {
+	*x = StuckPod{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StuckPod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StuckPod) ProtoMessage() {}
+
+func (x *StuckPod) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StuckPod.ProtoReflect.Descriptor instead.
+func (*StuckPod) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *StuckPod) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StuckPod) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *StuckPod) GetLastLine() string {
+	if x != nil {
+		return x.LastLine
+	}
+	return ""
+}
+
+func (x *StuckPod) GetIsOwn() bool {
+	if x != nil {
+		return x.IsOwn
+	}
+	return false
+}
+
 // An answer of Campaign.rest_api to the controller that the real API may not give: an error, or the
 // success of a POST whose item exists already. An injected fault is none.
 type Guess struct {
@@ -3298,7 +3447,7 @@ type Guess struct {
 
 func (x *Guess) Reset() {
 	*x = Guess{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3310,7 +3459,7 @@ func (x *Guess) String() string {
 func (*Guess) ProtoMessage() {}
 
 func (x *Guess) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3323,7 +3472,7 @@ func (x *Guess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guess.ProtoReflect.Descriptor instead.
 func (*Guess) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Guess) GetCall() string {
@@ -3372,7 +3521,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3384,7 +3533,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3397,7 +3546,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -3473,7 +3622,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3634,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3647,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -3548,7 +3697,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3560,7 +3709,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3573,7 +3722,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3602,7 +3751,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3614,7 +3763,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3627,7 +3776,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3658,10 +3807,10 @@ type ClusterView struct {
 	FollowsDeletion bool                   `protobuf:"varint,2,opt,name=follows_deletion,json=followsDeletion,proto3" json:"follows_deletion,omitempty"` // Whether the last of them deletes an object.
 	// The custom resources, and all objects that are given or have an owner, a condition or an
 	// obstacle.
-	Objects      []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
-	Unmet        []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
-	BlockedWrite *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
-	Met          []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
+	Objects       []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
+	Unmet         []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
+	BlockedWrites []*BlockedWrite    `protobuf:"bytes,5,rep,name=blocked_writes,json=blockedWrites,proto3" json:"blocked_writes,omitempty"`
+	Met           []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
 	// After the final deletions: the remaining objects for which Campaign.expect is false.
 	LapsedUids []string `protobuf:"bytes,20,rep,name=lapsed_uids,json=lapsedUids,proto3" json:"lapsed_uids,omitempty"`
 	// One for each of Campaign.expect, also in the steps after which that need not hold.
@@ -3674,7 +3823,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +3835,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +3848,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3730,9 +3879,9 @@ func (x *ClusterView) GetUnmet() []*InvariantResult {
 	return nil
 }
 
-func (x *ClusterView) GetBlockedWrite() *BlockedWrite {
+func (x *ClusterView) GetBlockedWrites() []*BlockedWrite {
 	if x != nil {
-		return x.BlockedWrite
+		return x.BlockedWrites
 	}
 	return nil
 }
@@ -3784,7 +3933,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3796,7 +3945,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3809,7 +3958,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -3847,7 +3996,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4008,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4021,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3928,7 +4077,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4089,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4102,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -4075,7 +4224,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4236,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4249,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Condition) GetType() string {
@@ -4150,7 +4299,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4311,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4175,7 +4324,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4211,7 +4360,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4223,7 +4372,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4236,7 +4385,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4273,7 +4422,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4285,7 +4434,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4298,7 +4447,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4344,7 +4493,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4356,7 +4505,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4369,7 +4518,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4421,7 +4570,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4433,7 +4582,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4446,7 +4595,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -4483,7 +4632,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4495,7 +4644,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4508,7 +4657,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4539,7 +4688,7 @@ func (x *RefusedRequest) GetLastNs() int64 {
 	return 0
 }
 
-// The next write of the built-in controllers, whose last attempt has failed.
+// A write that a built-in controller still has to make, and whose last attempt has failed.
 type BlockedWrite struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Actor         string                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // These are as in WriteRecord.
@@ -4557,7 +4706,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4718,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4731,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4659,7 +4808,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4820,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4833,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4754,7 +4903,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4766,7 +4915,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4779,7 +4928,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4965,7 +5114,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4977,7 +5126,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4990,7 +5139,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -5049,7 +5198,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5061,7 +5210,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5074,7 +5223,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5211,7 +5360,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5223,7 +5372,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5236,7 +5385,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5310,7 +5459,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5471,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5484,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5393,7 +5542,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5405,7 +5554,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5418,7 +5567,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -5477,13 +5626,16 @@ type Snapshot struct {
 	Origin          *Origin   `protobuf:"bytes,16,opt,name=origin,proto3" json:"origin,omitempty"`
 	OwnPods         []*OwnPod `protobuf:"bytes,17,rep,name=own_pods,json=ownPods,proto3" json:"own_pods,omitempty"`                          // Those of the first replica. Empty if they have yet to start.
 	PodReplacements uint32    `protobuf:"varint,18,opt,name=pod_replacements,json=podReplacements,proto3" json:"pod_replacements,omitempty"` // Counts the runs with RunRequest.replaces_pod.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The objects that are newer than the initial snapshot, oldest first. Empty unless an expression
+	// reads the variable `created`.
+	Created       []*CreatedObject `protobuf:"bytes,19,rep,name=created,proto3" json:"created,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5495,7 +5647,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5508,7 +5660,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -5623,6 +5775,74 @@ func (x *Snapshot) GetPodReplacements() uint32 {
 	return 0
 }
 
+func (x *Snapshot) GetCreated() []*CreatedObject {
+	if x != nil {
+		return x.Created
+	}
+	return nil
+}
+
+type CreatedObject struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Key   string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // In etcd.
+	// Of the last state of an object that is gone. Otherwise Snapshot.objects has the object.
+	Digest        string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Version       uint64 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreatedObject) Reset() {
+	*x = CreatedObject{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreatedObject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreatedObject) ProtoMessage() {}
+
+func (x *CreatedObject) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreatedObject.ProtoReflect.Descriptor instead.
+func (*CreatedObject) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *CreatedObject) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *CreatedObject) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *CreatedObject) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 // What a Pod of the controller keeps when its containers restart.
 type OwnPod struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -5636,7 +5856,7 @@ type OwnPod struct {
 
 func (x *OwnPod) Reset() {
 	*x = OwnPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5868,7 @@ func (x *OwnPod) String() string {
 func (*OwnPod) ProtoMessage() {}
 
 func (x *OwnPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5881,7 @@ func (x *OwnPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
 func (*OwnPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OwnPod) GetInitialized() uint32 {
@@ -5693,7 +5913,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5705,7 +5925,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5718,7 +5938,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5762,7 +5982,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5994,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +6007,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5818,8 +6038,8 @@ func (x *ExecRecord) GetTimes() []string {
 	return nil
 }
 
-// An object or the external state, flattened for the oracles. For each digest in Snapshot.objects
-// and Snapshot.external, it is stored in binary format as facts/DIGEST.
+// An object or the external state, flattened for the oracles. For each digest in Snapshot.objects,
+// Snapshot.created and Snapshot.external, it is stored in binary format as facts/DIGEST.
 //
 // A path looks like "spec.containers[main].image". The schema gives the keys of list items.
 // Items without one are numbered, as in "rules[#0]". If the order of a list is significant, the
@@ -5858,7 +6078,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5870,7 +6090,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5883,7 +6103,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -6017,7 +6237,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6029,7 +6249,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6042,7 +6262,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -6071,7 +6291,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6083,7 +6303,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6096,7 +6316,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -6131,7 +6351,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6143,7 +6363,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6156,7 +6376,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6438,7 +6658,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xc1\t\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xb1\n" +
+	"\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -6447,12 +6668,14 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"last_error\x18\x04 \x01(\v2\x18.try_.protocol.ErrorLineR\tlastError\x12!\n" +
 	"\ffailed_watch\x18\x05 \x01(\tR\vfailedWatch\x12?\n" +
 	"\runserved_apis\x18\x06 \x03(\v2\x1a.try_.protocol.UnservedApiR\funservedApis\x12H\n" +
-	"\x10refused_requests\x18\a \x03(\v2\x1d.try_.protocol.RefusedRequestR\x0frefusedRequests\x12@\n" +
-	"\rblocked_write\x18\b \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12V\n" +
-	"\x19blocked_write_at_deletion\x18\t \x01(\v2\x1b.try_.protocol.BlockedWriteR\x16blockedWriteAtDeletion\x12=\n" +
+	"\x10refused_requests\x18\a \x03(\v2\x1d.try_.protocol.RefusedRequestR\x0frefusedRequests\x12B\n" +
+	"\x0eblocked_writes\x18\b \x03(\v2\x1b.try_.protocol.BlockedWriteR\rblockedWrites\x12X\n" +
+	"\x1ablocked_writes_at_deletion\x18\t \x03(\v2\x1b.try_.protocol.BlockedWriteR\x17blockedWritesAtDeletion\x12=\n" +
 	"\fblocked_step\x18\n" +
 	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12<\n" +
-	"\vunreachable\x18\v \x03(\v2\x1a.try_.protocol.UnreachableR\vunreachable\x12!\n" +
+	"\vunreachable\x18\v \x03(\v2\x1a.try_.protocol.UnreachableR\vunreachable\x126\n" +
+	"\n" +
+	"stuck_pods\x18! \x03(\v2\x17.try_.protocol.StuckPodR\tstuckPods\x12!\n" +
 	"\ffailed_calls\x18\x12 \x03(\tR\vfailedCalls\x12)\n" +
 	"\x10unanswered_calls\x18\x13 \x03(\tR\x0funansweredCalls\x12.\n" +
 	"\aguesses\x18\x15 \x03(\v2\x14.try_.protocol.GuessR\aguesses\x12+\n" +
@@ -6465,7 +6688,18 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
 	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\x12.\n" +
-	"\x13writes_before_fault\x18  \x01(\rR\x11writesBeforeFault\"[\n" +
+	"\x13writes_before_fault\x18  \x01(\rR\x11writesBeforeFault\x122\n" +
+	"\bpremises\x18\" \x03(\v2\x16.try_.protocol.PremiseR\bpremises\"b\n" +
+	"\aPremise\x12\x1c\n" +
+	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x1f\n" +
+	"\vhas_existed\x18\x03 \x01(\bR\n" +
+	"hasExisted\"h\n" +
+	"\bStuckPod\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x1b\n" +
+	"\tlast_line\x18\x03 \x01(\tR\blastLine\x12\x15\n" +
+	"\x06is_own\x18\x04 \x01(\bR\x05isOwn\"[\n" +
 	"\x05Guess\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x12\n" +
@@ -6498,13 +6732,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
-	"\x05paths\x18\x03 \x03(\tR\x05paths\"\x8a\x04\n" +
+	"\x05paths\x18\x03 \x03(\tR\x05paths\"\x8c\x04\n" +
 	"\vClusterView\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
 	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
 	"\aobjects\x18\x03 \x03(\v2\x19.try_.protocol.ObjectViewR\aobjects\x124\n" +
-	"\x05unmet\x18\x04 \x03(\v2\x1e.try_.protocol.InvariantResultR\x05unmet\x12@\n" +
-	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12/\n" +
+	"\x05unmet\x18\x04 \x03(\v2\x1e.try_.protocol.InvariantResultR\x05unmet\x12B\n" +
+	"\x0eblocked_writes\x18\x05 \x03(\v2\x1b.try_.protocol.BlockedWriteR\rblockedWrites\x12/\n" +
 	"\x03met\x18\x06 \x03(\v2\x1d.try_.protocol.MetExpectationR\x03met\x12\x1f\n" +
 	"\vlapsed_uids\x18\x14 \x03(\tR\n" +
 	"lapsedUids\x12M\n" +
@@ -6709,7 +6943,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
 	"\x04USED\x10\x04\x12\x10\n" +
-	"\fMISPREDICTED\x10\x05\"\xbe\x06\n" +
+	"\fMISPREDICTED\x10\x05\"\xf6\x06\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -6729,7 +6963,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x12-\n" +
 	"\x06origin\x18\x10 \x01(\v2\x15.try_.protocol.OriginR\x06origin\x120\n" +
 	"\bown_pods\x18\x11 \x03(\v2\x15.try_.protocol.OwnPodR\aownPods\x12)\n" +
-	"\x10pod_replacements\x18\x12 \x01(\rR\x0fpodReplacements\x1a:\n" +
+	"\x10pod_replacements\x18\x12 \x01(\rR\x0fpodReplacements\x126\n" +
+	"\acreated\x18\x13 \x03(\v2\x1c.try_.protocol.CreatedObjectR\acreated\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -6738,7 +6973,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"S\n" +
+	"\rCreatedObject\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\"@\n" +
 	"\x06OwnPod\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\rR\vinitialized\x12\x14\n" +
 	"\x05files\x18\x02 \x01(\tR\x05files\"\x93\x01\n" +
@@ -6800,7 +7039,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -6835,52 +7074,55 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Question)(nil),               // 30: try_.protocol.Question
 	(*Answer)(nil),                 // 31: try_.protocol.Answer
 	(*Observations)(nil),           // 32: try_.protocol.Observations
-	(*Guess)(nil),                  // 33: try_.protocol.Guess
-	(*Unreachable)(nil),            // 34: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 35: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 36: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 37: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 38: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 39: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 40: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 41: try_.protocol.ObjectView
-	(*Condition)(nil),              // 42: try_.protocol.Condition
-	(*Obstacle)(nil),               // 43: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 44: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 45: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 46: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 47: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 48: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 49: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 50: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 51: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 52: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 53: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 54: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 55: try_.protocol.Controlled
-	(*Failure)(nil),                // 56: try_.protocol.Failure
-	(*Snapshot)(nil),               // 57: try_.protocol.Snapshot
-	(*OwnPod)(nil),                 // 58: try_.protocol.OwnPod
-	(*Origin)(nil),                 // 59: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 60: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 61: try_.protocol.Facts
-	nil,                            // 62: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 63: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 64: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 65: try_.protocol.ControlRequest.Cluster
-	nil,                            // 66: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 67: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 68: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 69: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 70: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 71: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 72: try_.config.Campaign
-	(*Step)(nil),                   // 73: try_.config.Step
+	(*Premise)(nil),                // 33: try_.protocol.Premise
+	(*StuckPod)(nil),               // 34: try_.protocol.StuckPod
+	(*Guess)(nil),                  // 35: try_.protocol.Guess
+	(*Unreachable)(nil),            // 36: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 37: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 38: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 39: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 40: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 41: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 42: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 43: try_.protocol.ObjectView
+	(*Condition)(nil),              // 44: try_.protocol.Condition
+	(*Obstacle)(nil),               // 45: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 46: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 47: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 48: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 49: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 50: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 51: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 52: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 53: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 54: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 55: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 56: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 57: try_.protocol.Controlled
+	(*Failure)(nil),                // 58: try_.protocol.Failure
+	(*Snapshot)(nil),               // 59: try_.protocol.Snapshot
+	(*CreatedObject)(nil),          // 60: try_.protocol.CreatedObject
+	(*OwnPod)(nil),                 // 61: try_.protocol.OwnPod
+	(*Origin)(nil),                 // 62: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 63: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 64: try_.protocol.Facts
+	nil,                            // 65: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 66: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 67: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 68: try_.protocol.ControlRequest.Cluster
+	nil,                            // 69: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 70: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 71: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 72: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 73: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 74: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 75: try_.config.Campaign
+	(*Step)(nil),                   // 76: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	15, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	53, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	55, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	17, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	10, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	31, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -6888,19 +7130,19 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	25, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	28, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	30, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	51, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	56, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	55, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	53, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	58, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	57, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	18, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	72, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	62, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	75, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	65, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	63, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	66, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	20, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	73, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	76, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
 	20, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
@@ -6908,71 +7150,74 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	19, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
 	24, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 29: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	52, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	54, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
 	27, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
 	22, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
 	26, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	52, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	54, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	29, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
 	27, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
 	22, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	38, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	38, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	45, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	44, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	47, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	48, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	49, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	49, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	50, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	34, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	33, // 48: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
-	37, // 49: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	36, // 50: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	35, // 51: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	2,  // 52: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	38, // 53: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	25, // 54: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	41, // 55: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	52, // 56: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	49, // 57: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	40, // 58: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	52, // 59: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	27, // 60: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	39, // 61: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	42, // 62: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	43, // 63: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	3,  // 64: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	4,  // 65: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	44, // 66: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	46, // 67: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	5,  // 68: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	46, // 69: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	6,  // 70: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	32, // 71: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	64, // 72: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	54, // 73: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	54, // 74: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	65, // 75: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	54, // 76: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	54, // 77: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	66, // 78: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	67, // 79: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	7,  // 80: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	68, // 81: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	69, // 82: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	60, // 83: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	70, // 84: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	59, // 85: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	58, // 86: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
-	15, // 87: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	71, // 88: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	8,  // 89: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	90, // [90:90] is the sub-list for method output_type
-	90, // [90:90] is the sub-list for method input_type
-	90, // [90:90] is the sub-list for extension type_name
-	90, // [90:90] is the sub-list for extension extendee
-	0,  // [0:90] is the sub-list for field type_name
+	40, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	40, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	47, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	46, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	49, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	50, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	51, // 44: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	51, // 45: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
+	52, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	36, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	34, // 48: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
+	35, // 49: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	39, // 50: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	38, // 51: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	37, // 52: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	33, // 53: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
+	2,  // 54: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	40, // 55: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	25, // 56: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	43, // 57: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	54, // 58: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	51, // 59: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	42, // 60: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	54, // 61: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	27, // 62: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	41, // 63: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	44, // 64: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	45, // 65: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	3,  // 66: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	4,  // 67: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	46, // 68: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	48, // 69: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	5,  // 70: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	48, // 71: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	6,  // 72: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	32, // 73: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	67, // 74: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	56, // 75: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	56, // 76: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	68, // 77: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	56, // 78: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	56, // 79: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	69, // 80: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	70, // 81: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	7,  // 82: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	71, // 83: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	72, // 84: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	63, // 85: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	73, // 86: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	62, // 87: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	61, // 88: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	60, // 89: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
+	15, // 90: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	74, // 91: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	8,  // 92: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	93, // [93:93] is the sub-list for method output_type
+	93, // [93:93] is the sub-list for method input_type
+	93, // [93:93] is the sub-list for extension type_name
+	93, // [93:93] is the sub-list for extension extendee
+	0,  // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -7006,7 +7251,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[44].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[46].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -7021,7 +7266,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   63,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

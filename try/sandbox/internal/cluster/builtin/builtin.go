@@ -1,6 +1,6 @@
 // Package builtin lets the built-in controllers act on the API server. The package controllers decides
-// their next action; this one performs it, starts the Pods' programs, and notices
-// when an action keeps failing.
+// their next action; this one performs it, starts the Pods' programs, and retries
+// an action that fails.
 package builtin
 
 import (
@@ -17,12 +17,8 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/cluster/manager"
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
-	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/protocol"
 )
-
-// retriesMax is how often an action that fails is repeated in one run.
-const retriesMax = 3
 
 // Store holds the cluster's objects; see snapshot.Store.
 type Store interface {
@@ -61,13 +57,12 @@ type Kubelet interface {
 
 // Cluster holds the built-in controllers of a sandbox. It is not safe for concurrent use.
 type Cluster struct {
-	config   Config
-	failures map[string]int // by action
+	config Config
 }
 
 // New returns the built-in controllers.
 func New(config Config) *Cluster {
-	c := &Cluster{config: config, failures: map[string]int{}}
+	c := &Cluster{config: config}
 	c.config.Options.Programs = config.Kubelet
 	c.config.Options.Hidden = config.Store.Hidden
 	return c
@@ -108,13 +103,6 @@ func (c *Cluster) servedResource(act *controllers.Act) schema.GroupVersionResour
 	return preferred.Resource
 }
 
-// mayRetry counts a failure of an action, and reports whether to repeat it.
-func (c *Cluster) mayRetry(act *controllers.Act) bool {
-	action := act.Actor + ": " + act.Key()
-	c.failures[action]++
-	return c.failures[action] <= retriesMax
-}
-
 func (c *Cluster) refresh() error {
 	if _, err := c.config.Store.Refresh(); err != nil {
 		return fmt.Errorf("reading the objects for the built-in controllers: %w", err)
@@ -125,7 +113,7 @@ func (c *Cluster) refresh() error {
 // setUpLimit ends Converge if the real controllers never come to rest. The first run continues their work.
 const setUpLimit = time.Minute
 
-// Converge performs actions outside a run, until none is left or one must wait for the controller.
+// Converge performs actions outside a run, until only those are left that fail. A run retries them.
 // prepare precedes each action. Pods take no time, and their programs do not start.
 func (c *Cluster) Converge(prepare func() error) error {
 	loops := livelocks{}
@@ -157,31 +145,39 @@ func (c *Cluster) convergeImitated(prepare func() error) error {
 	if err := c.refresh(); err != nil {
 		return err
 	}
-	loops := livelocks{}
+	loops, failed := livelocks{}, map[string]bool{}
+	mayRetry := false // an action has succeeded since one has failed
 	for {
 		if err := prepare(); err != nil {
 			return err
 		}
-		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(0))
-		if err != nil || act == nil || loops.obstacle(act) != "" {
+		options := c.optionsFor(0)
+		options.Postponed = failed
+		act, err := controllers.Next(c.config.Store.Objects(), options)
+		switch {
+		case err != nil, act == nil && !mayRetry:
 			return err
+		case act == nil:
+			clear(failed)
+			mayRetry = false
+			continue
+		case loops.obstacle(act) != "":
+			failed[act.Key()] = true
+			continue
 		}
-		code, response, err := c.perform(act)
+		code, _, err := c.perform(act)
 		if err != nil {
 			return err
 		}
 		if err := c.refresh(); err != nil {
 			return err
 		}
-		if webhooks.IsUnavailable(code, response) {
-			return nil
+		if code >= http.StatusBadRequest || !act.HadEffect(c.config.Store.Objects()) {
+			failed[act.Key()] = true
+			continue
 		}
-		hasFailed := code >= http.StatusBadRequest || !act.HadEffect(c.config.Store.Objects())
-		if !hasFailed {
-			loops.performed(act)
-		} else if !c.mayRetry(act) {
-			return nil
-		}
+		loops.performed(act)
+		mayRetry = len(failed) > 0
 	}
 }
 

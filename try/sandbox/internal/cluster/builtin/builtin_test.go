@@ -24,9 +24,10 @@ type fixture struct {
 	clock    fake.Clock
 	code     int
 	message  string
+	retained string // the name of an object whose deletion gets the fixed status too
 	requests []string
 	events   []string
-	blocked  *protocol.BlockedWrite
+	blocked  []*protocol.BlockedWrite
 	kubelet  fakeKubelet
 }
 
@@ -52,7 +53,6 @@ func (k *fakeKubelet) Start(*unstructured.Unstructured, string) error {
 }
 
 func (f *fixture) IsWatched(groupKind string) bool { return groupKind == "batch/Job" }
-func (f *fixture) FailedReads() int                { return 0 }
 func (f *fixture) RecordChange()                   { f.events = append(f.events, "record external") }
 
 func (f *fixture) BeforeProgram() {}
@@ -64,8 +64,7 @@ func (f *fixture) Observe() bool {
 
 func (f *fixture) send(_, _, method, uri, _ string, body []byte) (int, []byte, error) {
 	f.requests = append(f.requests, method+" "+uri+" "+string(body))
-	if method == http.MethodDelete {
-		name := uri[strings.LastIndex(uri, "/")+1:]
+	if name := uri[strings.LastIndex(uri, "/")+1:]; method == http.MethodDelete && name != f.retained {
 		f.store.Delete("Job/" + name)
 		f.store.Delete("Pod/" + name)
 		return http.StatusOK, nil, nil
@@ -89,12 +88,12 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 	f.Run = cluster.NewRun(RunConfig{
 		Session: f, External: f,
 		Record: func(w *protocol.WriteRecord) {
-			w.Changed = w.Verb == "delete"
+			w.Changed = w.Verb == "delete" && w.Code == http.StatusOK
 			f.events = append(f.events, w.Verb+" "+w.Kind)
 		},
-		SetBlockedWrite: func(write *protocol.BlockedWrite) { f.blocked = write },
-		Fail:            func(err error) { t.Error(err) },
-		IsOver:          func() bool { return len(f.requests) > 100 },
+		SetBlockedWrites: func(writes []*protocol.BlockedWrite) { f.blocked = writes },
+		Fail:             func(err error) { t.Error(err) },
+		IsOver:           func() bool { return len(f.requests) > 100 },
 	})
 	return f
 }
@@ -124,45 +123,6 @@ status:
 
 func readyNode() *unstructured.Unstructured {
 	return fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`)
-}
-
-func TestARejectedActionIsRetriedThreeTimesAndThenOnceForEachChange(t *testing.T) {
-	f := newFixture(t, "replicaset", replicaSet())
-	f.code, f.message = http.StatusForbidden, "over quota"
-	f.Drain()
-	if got, want := len(f.requests), 1+retriesMax; got != want {
-		t.Errorf("requests: got %d, want %d", got, want)
-	}
-	w := f.blocked
-	if w.GetKind() != "Pod" || w.Message != "over quota" || !slices.Equal(w.OwnerUids, []string{"set"}) {
-		t.Errorf(`blocked write: got %v, want kind "Pod", message "over quota" and owner "set"`, w)
-	}
-	f.Unblock()
-	f.Drain()
-	if got, want := len(f.requests), 2+retriesMax; got != want {
-		t.Errorf("requests after Unblock: got %d, want %d", got, want)
-	}
-}
-
-func TestAnActionWaitsForAWebhookWithoutBeingRecordedOrBlocked(t *testing.T) {
-	f := newFixture(t, "replicaset", replicaSet())
-	f.code, f.message = http.StatusInternalServerError, "failed calling webhook a"
-	for range 10 {
-		f.Drain()
-	}
-	if got, want := len(f.requests), 10; got != want {
-		t.Errorf("requests: got %d, want %d", got, want)
-	}
-	if f.events != nil {
-		t.Errorf("recorded writes: got %q, want none", f.events)
-	}
-	if !f.IsPending() {
-		t.Error("IsPending while the webhook fails: got false, want true")
-	}
-	fake.Check(t, f.cluster.Converge(func() error { return nil }))
-	if got, want := len(f.requests), 11; got != want {
-		t.Errorf("requests after set-up: got %d, want %d", got, want)
-	}
 }
 
 func TestWorkBecomesPendingAtItsDeadlineAndStopsAtAWatchedKind(t *testing.T) {
@@ -256,7 +216,7 @@ status: {phase: Running}`))
 	if !slices.Equal(f.events, want) {
 		t.Errorf("events: got %q, want %q; the requests are %q", f.events, want, f.requests)
 	}
-	if !f.blocked.GetIsDiscarded() {
+	if len(f.blocked) != 1 || !f.blocked[0].IsDiscarded {
 		t.Errorf("blocked write: got %v, want a discarded one", f.blocked)
 	}
 }
@@ -286,7 +246,6 @@ status: {phase: Running}`))
 func TestOnlyARunWithAnIdleControllerWaitsForAPod(t *testing.T) {
 	for name, proceed := range map[string]func(*fixture){
 		"the period": func(f *fixture) {
-			f.isBlocked = true // by an action that follows the kubelet's
 			f.clock.Elapsed = 10 * time.Second
 			f.Step()
 		},

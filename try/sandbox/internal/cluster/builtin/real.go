@@ -46,9 +46,15 @@ func (r *Run) stepReal() *controllers.Act {
 			r.performReal(write)
 			return write.Act
 		}
-		r.realRejection = health.RejectedWrite(write.Act, obstacle)
+		r.noteRealRejection(write.Act, obstacle)
 	}
 	return nil
+}
+
+// noteRealRejection only describes the failure, because kube-controller-manager has its own back-off.
+func (r *Run) noteRealRejection(act *controllers.Act, message string) {
+	r.realRejections.suspend(act, refusal{write: health.RejectedWrite(act, message)})
+	r.publishBlockedWrites()
 }
 
 func (r *Run) performReal(write *manager.Write) {
@@ -58,8 +64,11 @@ func (r *Run) performReal(write *manager.Write) {
 	if response.Code >= http.StatusBadRequest {
 		w.Message = apiserver.ErrorMessage(response.Body)
 		if isRoutine := response.Code == http.StatusConflict || response.Code == http.StatusNotFound; !isRoutine {
-			r.realRejection = health.RejectedWrite(write.Act, w.Message)
+			r.noteRealRejection(write.Act, w.Message)
 		}
+	} else {
+		delete(r.realRejections, write.Act.Key())
+		r.publishBlockedWrites()
 	}
 	r.record(w)
 	if w.Changed {

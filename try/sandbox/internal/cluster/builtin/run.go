@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"time"
 
@@ -19,7 +20,6 @@ func PodPeriod(horizon time.Duration) time.Duration { return min(10*time.Second,
 // Session knows the controller's requests; see proxy.Session.
 type Session interface {
 	IsWatched(groupKind string) bool
-	FailedReads() int
 }
 
 // External notices the effects of the Pod stub; see stubs.Run.
@@ -37,10 +37,10 @@ type RunConfig struct {
 	PodPeriod time.Duration
 	// Record completes a write, sets its Changed field and refreshes the Store.
 	Record func(*protocol.WriteRecord)
-	// SetBlockedWrite receives the last action if it has failed, or else nil.
-	SetBlockedWrite func(*protocol.BlockedWrite)
-	Fail            func(error) // ends the run
-	IsOver          func() bool
+	// SetBlockedWrites receives the actions that are still needed, and whose last attempt has failed.
+	SetBlockedWrites func([]*protocol.BlockedWrite)
+	Fail             func(error) // ends the run
+	IsOver           func() bool
 }
 
 // Run is the state of the built-in controllers in one run.
@@ -49,16 +49,16 @@ type Run struct {
 	config  RunConfig
 	faults  controllers.Faults
 
-	isBlocked  bool // the next action keeps failing, and nothing has changed since
+	refusals   refusals
 	outlook    outlook
 	livelocks  livelocks
 	ownVersion uint64 // of the objects after the last action
 	// hasStartedPod is set from the start of a Pod's programs to the next write, which gets their effects.
 	hasStartedPod bool
-	// realRejection is the last write of kube-controller-manager that has failed since the last relevant change.
-	realRejection *protocol.BlockedWrite
-	// postponed has the actions that wait for a webhook during a downtime. It is nil at other times.
-	postponed map[string]bool
+	// realRejections has the writes of kube-controller-manager that have failed since the last relevant change.
+	realRejections refusals
+	isInDowntime   bool
+	hasRetriedAll  bool // see RetryBeforeConvergence
 }
 
 // outlook is the result of isImitationPending. It holds for one version of the objects, until the deadline.
@@ -68,11 +68,10 @@ type outlook struct {
 	version   uint64    // 0 if it must be computed again
 	reports   uint64    // the Kubelet's version
 	deadline  time.Time // the next timer, or zero
+	retryAt   time.Time // the end of the next back-off, or zero
 }
 
-func (o *outlook) hasExpired(now time.Time) bool {
-	return !o.deadline.IsZero() && !now.Before(o.deadline)
-}
+func hasPassed(deadline, now time.Time) bool { return !deadline.IsZero() && !now.Before(deadline) }
 
 func (o *outlook) addDeadline(at time.Time) {
 	if o.deadline.IsZero() || at.Before(o.deadline) {
@@ -80,10 +79,9 @@ func (o *outlook) addDeadline(at time.Time) {
 	}
 }
 
-// NewRun forgets the failures of earlier runs, and returns the state of a new one.
+// NewRun returns the state of a new run.
 func (c *Cluster) NewRun(config RunConfig) *Run {
-	clear(c.failures)
-	return &Run{cluster: c, config: config, livelocks: livelocks{}}
+	return &Run{cluster: c, config: config, livelocks: livelocks{}, refusals: refusals{}, realRejections: refusals{}}
 }
 
 // SetFaults replaces the failures of the cluster. Call it again if a callback begins to select other Pods.
@@ -115,14 +113,41 @@ func (r *Run) Inject(act *controllers.Act) (refusal string) {
 // Deadline returns the next timer as of the last IsPending or Step, or the zero time.
 func (r *Run) Deadline() time.Time {
 	earliest := r.outlook
+	if !earliest.retryAt.IsZero() {
+		earliest.addDeadline(earliest.retryAt)
+	}
 	if manager := r.cluster.config.Manager; manager != nil {
 		earliest.addDeadline(manager.Deadline())
 	}
 	return earliest.deadline
 }
 
-// Unblock permits another attempt of a failing action. Call it after each relevant change.
-func (r *Run) Unblock() { r.isBlocked, r.realRejection = false, nil }
+// Unblock follows each event after which a failed action may succeed, such as a relevant change. No back-off
+// then lasts longer than a Pod's period. A longer one would make the timing of the reaction depend on when the
+// last crash has reset it.
+func (r *Run) Unblock() {
+	r.hasRetriedAll = false
+	clear(r.realRejections)
+	if len(r.refusals) > 0 {
+		r.refusals.retryBy(r.cluster.config.Now().Add(r.config.PodPeriod))
+		r.outlook.version = 0
+	}
+}
+
+// RetryBeforeConvergence ends all back-offs, and reports whether the run must go on for those retries. Its next
+// call returns false, unless one of them has succeeded. Admission may depend on the time, and the state at a
+// convergence point must not depend on the phase of a back-off.
+func (r *Run) RetryBeforeConvergence() bool {
+	r.hasRetriedAll = !r.hasRetriedAll && r.refusals.endBackOffs(r.cluster.config.Now())
+	if r.hasRetriedAll {
+		r.outlook.version = 0
+	}
+	return r.hasRetriedAll
+}
+
+func (r *Run) publishBlockedWrites() {
+	r.config.SetBlockedWrites(append(r.realRejections.writes(), r.refusals.writes()...))
+}
 
 func (r *Run) check(err error) bool {
 	if err != nil {
@@ -141,18 +166,24 @@ func (r *Run) IsPending() bool {
 func (r *Run) isImitationPending() bool {
 	c := r.cluster
 	version, reports := c.config.Store.Version(), c.config.Kubelet.Version()
-	if r.outlook.hasExpired(c.config.Now()) || r.outlook.reports != reports {
-		r.isBlocked = false // the action that has become due precedes the failing one
+	now := c.config.Now()
+	if hasPassed(r.outlook.deadline, now) || r.outlook.reports != reports {
 		clear(r.livelocks)
-	} else if r.outlook.version == version {
+	} else if r.outlook.version == version && !hasPassed(r.outlook.retryAt, now) {
 		return r.outlook.isPending
 	}
 	r.outlook = outlook{version: version, reports: reports}
 	options := r.Options()
 	options.OnDeadline = r.outlook.addDeadline
 	options.OnPodWait = func() { r.outlook.awaitsPod = true }
+	isNeeded := map[string]bool{}
+	options.OnPostponed = func(key string) { isNeeded[key] = true }
 	act, err := controllers.Next(c.config.Store.Objects(), options)
 	r.outlook.isPending = r.check(err) && act != nil
+	if act == nil {
+		maps.DeleteFunc(r.refusals, func(key string, _ refusal) bool { return !isNeeded[key] })
+	}
+	r.outlook.retryAt = r.refusals.nextRetry(options.Now)
 	return r.outlook.isPending
 }
 
@@ -160,7 +191,7 @@ func (r *Run) isImitationPending() bool {
 func (r *Run) Options() controllers.Options {
 	options := r.cluster.optionsFor(r.config.PodPeriod)
 	options.Faults = r.faults
-	options.Postponed = r.postponed
+	options.Postponed = r.refusals.postponed(options.Now)
 	options.StartsPrograms = true
 	return options
 }
@@ -174,16 +205,34 @@ func (r *Run) AwaitsPod() bool {
 // Step attempts and records the next action. It returns false if there is none for now.
 func (r *Run) Step() bool { return r.step() != nil }
 
-// StepWithoutWaiting is like Step, but ends a Pod's period early if there is no other action. No time
-// passes while the controller is busy, so one that waits for a Pod in a busy loop would never end.
+// StepWithoutWaiting is like Step, but ends a Pod's period or the back-offs early if there is no other action. No
+// time passes while the controller is busy, so one that waits for a Pod in a busy loop would never end.
 func (r *Run) StepWithoutWaiting() bool {
-	if r.IsPending() || !r.AwaitsPod() {
+	if r.IsPending() {
 		return r.Step()
+	}
+	if !r.AwaitsPod() {
+		return r.Step() || r.retryNow()
 	}
 	period := r.config.PodPeriod
 	r.setPodPeriod(0)
 	defer r.setPodPeriod(period)
 	return r.Step()
+}
+
+// retryNow attempts the failed actions until one changes an object, and reports whether one has.
+func (r *Run) retryNow() bool {
+	c := r.cluster.config
+	if !r.refusals.endBackOffs(c.Now()) {
+		return false
+	}
+	r.outlook.version = 0
+	for version := c.Store.Version(); r.Step(); {
+		if c.Store.Version() != version {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *Run) setPodPeriod(period time.Duration) {
@@ -222,8 +271,8 @@ func (r *Run) Finish(advance func(time.Duration)) {
 // their timers may be late, so that a CronJob does not start thousands of Jobs in a week of downtime.
 // An action whose webhook is down waits for the end of the downtime, and the others go on.
 func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
-	r.postponed = map[string]bool{}
-	defer func() { r.postponed, r.outlook.version = nil, 0 }()
+	r.isInDowntime = true
+	defer r.endDowntime()
 	r.Drain()
 	now := r.cluster.config.Now
 	end, punctualUntil := now().Add(d), now().Add(time.Hour)
@@ -239,6 +288,11 @@ func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 	r.Finish(advance)
 }
 
+func (r *Run) endDowntime() {
+	r.isInDowntime, r.outlook.version = false, 0
+	maps.DeleteFunc(r.refusals, func(_ string, one refusal) bool { return one.awaitsWebhook })
+}
+
 // step prefers kube-controller-manager, as the imitated workload controllers precede the kubelet.
 func (r *Run) step() *controllers.Act {
 	if act := r.stepReal(); act != nil {
@@ -248,48 +302,61 @@ func (r *Run) step() *controllers.Act {
 	if act == nil {
 		return nil
 	}
-	c := r.cluster
 	if act.Verb == controllers.RunVerb {
 		r.startPod(act)
 		return cmp.Or(r.step(), act)
 	}
 	if obstacle := r.livelockAt(act); obstacle != "" {
-		r.config.SetBlockedWrite(health.RejectedWrite(act, obstacle))
-		r.isBlocked = true
-		return nil
-	}
-	failedReads := r.config.Session.FailedReads()
-	code, response, err := c.perform(act)
-	if !r.check(err) {
-		return nil
-	}
-	w := recordOf(act, code)
-	isAccepted := code < http.StatusBadRequest
-	if !isAccepted {
-		w.Message = apiserver.ErrorMessage(response)
-		r.config.SetBlockedWrite(health.RejectedWrite(act, w.Message))
-	}
-	if webhooks.IsUnavailable(code, response) {
-		if r.postponed == nil {
-			return nil // retried at the next idle point
-		}
-		r.postponed[act.Key()] = true
+		r.refusals.suspend(act, refusal{write: health.RejectedWrite(act, obstacle)})
 		r.outlook.version = 0
 		return r.step()
 	}
-	r.record(w)
-	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())
-	if isDiscarded {
-		r.config.SetBlockedWrite(health.DiscardedWrite(act))
+	code, response, err := r.cluster.perform(act)
+	if !r.check(err) {
+		return nil
 	}
-	hasFailed := !w.Changed || isDiscarded
-	if !hasFailed {
-		r.livelocks.performed(act)
+	if code >= http.StatusBadRequest {
+		r.noteRejection(act, code, response)
+	} else {
+		r.noteAcceptance(act, code)
 	}
-	// A webhook may deny a request because its own read has failed.
-	isDueToFault := r.config.Session.FailedReads() != failedReads
-	r.isBlocked = hasFailed && !c.mayRetry(act) && !isDueToFault
+	r.publishBlockedWrites()
 	return act
+}
+
+// noteRejection records only the first of an action's rejections, and none that is due to a webhook's absence.
+func (r *Run) noteRejection(act *controllers.Act, code int, response []byte) {
+	w := recordOf(act, code)
+	w.Message = apiserver.ErrorMessage(response)
+	failure := refusal{write: health.RejectedWrite(act, w.Message), awaitsWebhook: webhooks.IsUnavailable(code, response)}
+	last, isRetry := r.refusals[act.Key()]
+	if failure.awaitsWebhook && r.isInDowntime {
+		r.refusals.suspend(act, failure)
+	} else {
+		r.refusals.backOff(act, failure, r.cluster.config.Now())
+	}
+	r.outlook.version = 0
+	if !failure.awaitsWebhook && (!isRetry || last.awaitsWebhook) {
+		r.record(w)
+	}
+}
+
+// noteAcceptance records a request that has succeeded, although it may have had no effect.
+func (r *Run) noteAcceptance(act *controllers.Act, code int) {
+	w, before := recordOf(act, code), maps.Clone(r.refusals)
+	delete(r.refusals, act.Key())
+	r.record(w)
+	if w.Changed && act.HadEffect(r.cluster.config.Store.Objects()) {
+		r.livelocks.performed(act)
+		return
+	}
+	// Only the server's own metadata has changed, if anything. That is no reason for any retry.
+	r.refusals, r.outlook.version = before, 0
+	if failure := (refusal{write: health.DiscardedWrite(act)}); w.Changed {
+		r.refusals.suspend(act, failure)
+	} else {
+		r.refusals.backOff(act, failure, r.cluster.config.Now())
+	}
 }
 
 // livelockAt returns why an action would only continue a livelock, or "".
@@ -326,10 +393,7 @@ func (r *Run) next() *controllers.Act {
 		return nil
 	}
 	isPending := r.isImitationPending()
-	if r.isBlocked {
-		return nil
-	}
-	r.config.SetBlockedWrite(r.realRejection)
+	r.publishBlockedWrites()
 	if !isPending {
 		return nil
 	}

@@ -62,8 +62,8 @@ func (c cronJob) trimHistory(condition string, limit int) *Act {
 		return cmp.Compare(text(a.status, "startTime"), text(b.status, "startTime"))
 	})
 	for _, job := range jobs[:max(0, len(jobs)-limit)] {
-		if !job.deleting {
-			return c.deleteJob(job)
+		if act := c.deleteJob(job); !job.deleting && c.w.isDue(act) { // a Job that must stay delays no new one
+			return act
 		}
 	}
 	return nil

@@ -16,20 +16,14 @@ func runDaemonSet(w *state, set *object) *Act {
 	if act != nil {
 		return act
 	}
-	for _, node := range w.kinds[nodeKind] {
-		if revision == nil {
-			break
-		}
-		if act := runDaemon(w, set, node, text(revision.labels(), "controller-revision-hash")); act != nil {
-			return act
-		}
+	if revision == nil {
+		return nil
 	}
-	if revision != nil {
-		if act := forgetRevisions(w, set, revision); act != nil {
-			return act
-		}
+	hash := text(revision.labels(), "controller-revision-hash")
+	if act := w.firstDue(w.kinds[nodeKind], func(node *object) *Act { return runDaemon(w, set, node, hash) }); act != nil {
+		return act
 	}
-	return nil
+	return forgetRevisions(w, set, revision)
 }
 
 func runDaemon(w *state, set, node *object, revision string) *Act {

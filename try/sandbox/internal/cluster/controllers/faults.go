@@ -67,7 +67,7 @@ func giveUpNode(w *state) *Act {
 		return nil
 	}
 	node := w.find(nodeKind, "", w.options.LostNode)
-	if act := markUnreachable(w, node); act != nil {
+	if act := markUnreachable(w, node); w.isDue(act) {
 		return act
 	}
 	return forEach(podKind, giveUpPod)(w)

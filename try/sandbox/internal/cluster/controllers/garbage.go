@@ -47,13 +47,15 @@ func orphanDependents(w *state, owner *object) *Act {
 	if len(w.children[owner.uid]) == 0 {
 		return w.removeFinalizer(owner, metav1.FinalizerOrphanDependents)
 	}
-	o, rest := w.children[owner.uid][0], []any{}
-	for _, reference := range o.owners() {
-		if text(reference, "uid") != owner.uid {
-			rest = append(rest, reference)
+	return w.firstDue(w.children[owner.uid], func(o *object) *Act {
+		rest := []any{}
+		for _, reference := range o.owners() {
+			if text(reference, "uid") != owner.uid {
+				rest = append(rest, reference)
+			}
 		}
-	}
-	return w.patch(o, fields{"metadata": fields{"ownerReferences": rest}})
+		return w.patch(o, fields{"metadata": fields{"ownerReferences": rest}})
+	})
 }
 
 // collect deletes an object that has no live owner. Otherwise it removes the dangling owner

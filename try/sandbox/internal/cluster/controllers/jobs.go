@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"slices"
 	"time"
 )
 
@@ -30,12 +31,18 @@ func runJob(w *state, o *object) *Act {
 		return nil
 	}
 	j := newJob(w, o)
-	for _, step := range []func() *Act{j.resume, j.decide, j.note, j.managePods, j.release, j.count} {
+	for _, step := range []func() *Act{j.resume, j.decide, j.note} {
 		if act := step(); act != nil {
 			return act
 		}
 	}
-	return nil
+	if act := j.managePods(); w.isDue(act) { // the other Pods are counted even if it is postponed
+		return act
+	}
+	if act := j.release(); act != nil {
+		return act
+	}
+	return j.count()
 }
 
 // releaseOrphan removes the tracking finalizer from a Pod whose Job is missing, terminating or
@@ -192,17 +199,23 @@ func (j *job) managePods() *Act {
 	if j.suspended() || j.verdict != nil {
 		wanted = 0
 	}
+	isReleased := func(pod *object) bool { return j.tracked && !contains(pod.finalizers(), jobTracking) }
+	var surplus []*object
 	for _, pod := range j.active {
-		if j.tracked && !contains(pod.finalizers(), jobTracking) { // released below; its result would not be counted
-			return j.w.remove(pod, nil)
+		if isReleased(pod) { // below; its result would not be counted
+			surplus = append(surplus, pod)
 		}
 	}
-	if len(j.active) > wanted {
-		pod := leastUseful(j.active)
-		if j.tracked && j.verdict == nil { // it must not count as failed
-			return j.w.removeFinalizer(pod, jobTracking)
-		}
-		return j.w.remove(pod, nil)
+	if kept := slices.DeleteFunc(slices.Clone(j.active), isReleased); len(kept) > wanted {
+		surplus = append(surplus, leastUseful(kept, len(kept)-wanted)...)
+	}
+	if len(surplus) > 0 {
+		return j.w.firstDue(surplus, func(pod *object) *Act {
+			if j.tracked && j.verdict == nil && !isReleased(pod) { // it must not count as failed
+				return j.w.removeFinalizer(pod, jobTracking)
+			}
+			return j.w.remove(pod, nil)
+		})
 	}
 	if text(j.o.spec, "podReplacementPolicy") == "Failed" {
 		wanted -= j.going()
@@ -262,12 +275,12 @@ func (j *job) condition(kind string) []any {
 
 // release removes the tracking finalizer from recorded Pods.
 func (j *job) release() *Act {
-	for _, pod := range j.pods {
+	return j.w.firstDue(j.pods, func(pod *object) *Act {
 		if contains(pod.finalizers(), jobTracking) && (j.uncounted[pod.uid] || ended(pod)) {
 			return j.w.removeFinalizer(pod, jobTracking)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // count adds the recorded Pods to the counters, and finishes the Job once no Pod is active or
@@ -278,7 +291,7 @@ func (j *job) count() *Act {
 		status["uncountedTerminatedPods"] = fields{"succeeded": []any{}, "failed": []any{}}
 		status["succeeded"], status["failed"] = j.succeeded, j.failed
 	}
-	if j.verdict != nil && j.going() == 0 {
+	if j.verdict != nil && len(j.active) == 0 && j.going() == 0 {
 		if text(j.verdict, "type") == "SuccessCriteriaMet" {
 			status["conditions"] = j.condition("Complete")
 			status["completionTime"] = j.w.now()

@@ -10,10 +10,10 @@
 package controllers
 
 import (
-	"fmt"
 	"net/http"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -39,9 +39,14 @@ type Act struct {
 	target *object // as it was before; nil for a new object
 }
 
-// Key is equal for the attempts of one request, such as "delete Job shop/backup ".
+// Key is equal for the attempts of one request. Admission may treat another actor differently, or another
+// object of the same name.
 func (a *Act) Key() string {
-	return fmt.Sprintf("%s %s %s/%s %s", a.Verb, a.Kind, a.Namespace, a.Name, a.Subresource)
+	uid := ""
+	if a.target != nil {
+		uid = a.target.uid
+	}
+	return strings.Join([]string{a.Namespace, a.Name, a.Kind, a.Resource.Group, a.Subresource, a.Verb, a.Actor, uid}, " ")
 }
 
 // HadEffect reports whether the stored objects show a change from the request. The server's own
@@ -98,6 +103,10 @@ type Options struct {
 	// webhook is down. Only the object that needs the request waits for it.
 	Postponed map[string]bool
 
+	// OnPostponed, if not nil, receives each of these keys whose request is still needed. It has
+	// received all of them if Next returns nil.
+	OnPostponed func(key string)
+
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
@@ -124,15 +133,39 @@ func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 		if options.Disabled[r.name] {
 			continue
 		}
+		w.actor = r.actor
 		if act := r.next(w); w.isDue(act) {
-			act.Actor, act.User = r.actor, r.userFor(act)
+			act.User = r.userFor(act)
 			return act, w.err
 		}
 	}
 	return nil, w.err
 }
 
-func (w *state) isDue(act *Act) bool { return act != nil && !w.options.Postponed[act.Key()] }
+// isDue reports whether there is a request, and it is not postponed.
+func (w *state) isDue(act *Act) bool {
+	if act == nil || len(w.options.Postponed) == 0 {
+		return act != nil
+	}
+	key := act.Key()
+	if w.options.Postponed[key] && w.options.OnPostponed != nil {
+		w.options.OnPostponed(key)
+	}
+	return !w.options.Postponed[key]
+}
+
+// firstDue returns the first request that is due for any of several independent objects. Without one, it
+// returns the first that is postponed, so that the work that needs all of them waits.
+func (w *state) firstDue(objects []*object, request func(*object) *Act) (postponed *Act) {
+	for _, o := range objects {
+		act := request(o)
+		if w.isDue(act) {
+			return act
+		}
+		postponed = first(postponed, act)
+	}
+	return postponed
+}
 
 // forEach applies a rule to the objects of a kind until it returns a request.
 func forEach(kind schema.GroupKind, rule func(*state, *object) *Act) func(*state) *Act {

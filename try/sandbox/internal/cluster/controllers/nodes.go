@@ -19,18 +19,23 @@ func registerNode(w *state) *Act {
 			continue
 		}
 		labels := fields{"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
-		return w.create(nodeKind, fields{"metadata": fields{"name": name, "labels": labels}, "spec": fields{}})
+		if act := w.create(nodeKind, fields{"metadata": fields{"name": name, "labels": labels}, "spec": fields{}}); w.isDue(act) {
+			return act
+		}
 	}
 	for _, node := range w.kinds[nodeKind] {
 		if len(list(node.status, "conditions")) > 0 {
 			continue
 		}
 		room := fields{"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "110"}
-		return w.patchStatus(node, fields{
+		act := w.patchStatus(node, fields{
 			"capacity": room, "allocatable": room,
 			"addresses":  []any{fields{"type": "InternalIP", "address": facts.AddressOfNode(node.name)}, fields{"type": "Hostname", "address": node.name}},
 			"conditions": w.conditions(nil, "Ready", "True", "KubeletReady", "kubelet is posting ready status"),
 		})
+		if w.isDue(act) {
+			return act
+		}
 	}
 	return nil
 }

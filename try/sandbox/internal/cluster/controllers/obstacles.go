@@ -32,6 +32,19 @@ func Obstacles(objects []*unstructured.Unstructured) map[types.UID]*protocol.Obs
 	return all
 }
 
+// WhyPending returns the reason why a Pod that is Pending cannot start among objects, or "".
+func WhyPending(stored *unstructured.Unstructured, objects []*unstructured.Unstructured) string {
+	pod := newObject(stored)
+	if phase(pod) != "Pending" {
+		return ""
+	}
+	unscheduled := ""
+	if condition := conditionOf(pod, "PodScheduled"); text(condition, "status") == "False" {
+		unscheduled = text(condition, "message")
+	}
+	return cmp.Or(podObstacle(newState(objects, Options{}), pod).GetMessage(), unscheduled)
+}
+
 // podObstacle returns nil if the Pod has none.
 func podObstacle(w *state, pod *object) *protocol.Obstacle {
 	switch phase(pod) {
@@ -44,6 +57,14 @@ func podObstacle(w *state, pod *object) *protocol.Obstacle {
 			return failure(part(firstStatus(pod), "lastState", "terminated"))
 		}
 	case "Failed":
+		for _, status := range slices.Concat(list(pod.status, "initContainerStatuses"), list(pod.status, "containerStatuses")) {
+			isSidecar := slices.ContainsFunc(list(pod.spec, "initContainers"), func(init any) bool {
+				return text(init, "name") == text(status, "name") && text(init, "restartPolicy") == "Always"
+			})
+			if terminated := part(status, "state", "terminated"); !isSidecar && number(0, terminated, "exitCode") != 0 {
+				return failure(terminated)
+			}
+		}
 		return failure(part(firstStatus(pod), "state", "terminated"))
 	}
 	return nil

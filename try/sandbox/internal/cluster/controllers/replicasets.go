@@ -21,7 +21,7 @@ func runReplicaSet(w *state, set *object) *Act {
 		}
 	}
 	if len(pods) > wanted {
-		return w.remove(leastUseful(pods), nil)
+		return w.firstDue(leastUseful(pods, len(pods)-wanted), func(pod *object) *Act { return w.remove(pod, nil) })
 	}
 	return nil
 }
@@ -37,9 +37,9 @@ func active(pods []*object) []*object {
 	return result
 }
 
-// leastUseful returns the Pod to delete first on scale-down: unscheduled, then not ready, then
+// leastUseful returns the count Pods to delete on scale-down: unscheduled, then not ready, then
 // newest.
-func leastUseful(pods []*object) *object {
+func leastUseful(pods []*object, count int) []*object {
 	use := func(pod *object) int {
 		switch {
 		case text(pod.spec, "nodeName") == "":
@@ -49,11 +49,11 @@ func leastUseful(pods []*object) *object {
 		}
 		return 2
 	}
-	return slices.MinFunc(pods, func(a, b *object) int {
+	return slices.SortedFunc(slices.Values(pods), func(a, b *object) int {
 		return cmp.Or(cmp.Compare(use(a), use(b)),
 			-cmp.Compare(text(a.metadata, "creationTimestamp"), text(b.metadata, "creationTimestamp")),
 			-cmp.Compare(a.name, b.name))
-	})
+	})[:count]
 }
 
 func countReady(pods []*object) int {

@@ -77,6 +77,7 @@ type state struct {
 	kinds    map[schema.GroupKind][]*object
 	places   map[place]*object
 	children map[string][]*object // by owner UID
+	actor    string               // of the current rule
 	err      error
 }
 
@@ -140,7 +141,7 @@ func (w *state) create(kind schema.GroupKind, body fields) *Act {
 	}
 	resource := w.resource(kind, "")
 	body = merged(w.withoutNewFields(kind, body), fields{"apiVersion": resource.GroupVersion().String(), "kind": kind.Kind})
-	return w.act(&Act{Verb: "create", Resource: resource, Kind: kind.Kind, Namespace: namespace, Name: text(body, "metadata", "name")}, body)
+	return w.act(&Act{Actor: w.actor, Verb: "create", Resource: resource, Kind: kind.Kind, Namespace: namespace, Name: text(body, "metadata", "name")}, body)
 }
 
 // patch returns a merge patch request, or nil if it would change nothing.
@@ -169,7 +170,7 @@ func (w *state) remove(o *object, more fields) *Act {
 
 // on builds a request for an existing object.
 func (w *state) on(o *object, verb string) *Act {
-	return &Act{Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name, target: o}
+	return &Act{Actor: w.actor, Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name, target: o}
 }
 
 func (w *state) act(act *Act, body fields) *Act {

@@ -43,10 +43,14 @@ func (w *Store) putOnce(kind, name string, content func() ([]byte, error)) error
 	return nil
 }
 
-// saveFacts stores the protocol.Facts of the visible objects and of the external state.
+// saveFacts stores the protocol.Facts of the visible objects, of the created ones and of the external state.
 func (w *Store) saveFacts(state *protocol.Snapshot) error {
 	period := facts.Period{From: w.Start, To: time.UnixMilli(state.TimeMs)}
-	for _, o := range w.objects {
+	all := slices.Collect(maps.Values(w.objects))
+	for _, one := range w.created {
+		all = append(all, one.last)
+	}
+	for _, o := range all {
 		if o.hasFacts {
 			continue
 		}

@@ -28,6 +28,10 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	if err != nil {
 		return err
 	}
+	created, err := w.loadCreated(saved, objects)
+	if err != nil {
+		return err
+	}
 	contents := make(storage.Contents, len(objects)+len(hidden))
 	for _, set := range []objectSet{objects, hidden} {
 		for key, o := range set {
@@ -39,6 +43,7 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	}
 	w.objects = objects
 	w.hidden = hidden
+	w.created = created
 	w.hiddenID = saved.Hidden
 	w.encoded, w.sorted = nil, nil
 	w.version, w.revision = saved.Version, int64(saved.Version)
@@ -64,14 +69,19 @@ func (w *Store) loadSet(saved *protocol.Snapshot, known objectSet) (objectSet, e
 			set[key] = o
 			continue
 		}
-		text, err := w.Blob(digest)
+		o, err := w.loadObject(key, digest, saved.Versions[key])
 		if err != nil {
-			return nil, fmt.Errorf("reading the saved object %s: %w", key, err)
-		}
-		entry := &mvccpb.KeyValue{Key: []byte(key), Value: text, ModRevision: int64(saved.Versions[key])}
-		if set[key], err = parse(entry, digest); err != nil {
 			return nil, err
 		}
+		set[key] = o
 	}
 	return set, nil
+}
+
+func (w *Store) loadObject(key, digest string, version uint64) (*Object, error) {
+	text, err := w.Blob(digest)
+	if err != nil {
+		return nil, fmt.Errorf("reading the saved object %s: %w", key, err)
+	}
+	return parse(&mvccpb.KeyValue{Key: []byte(key), Value: text, ModRevision: int64(version)}, digest)
 }

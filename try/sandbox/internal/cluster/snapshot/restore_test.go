@@ -50,6 +50,7 @@ func TestRestore(t *testing.T) {
 		"Versions":        testVersions,
 		"Visibility":      testVisibility,
 		"History":         testHistory,
+		"Created":         testCreated,
 		"Namespaces":      testNamespaces,
 		"RBAC":            testRBAC,
 		"ServiceAccounts": testServiceAccounts,

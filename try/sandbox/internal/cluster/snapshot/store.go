@@ -6,6 +6,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -44,6 +45,9 @@ type Store struct {
 	saved    map[string]bool // files known to exist
 
 	sorted []*unstructured.Unstructured // objects in key order; nil if they have changed
+
+	tracksCreations bool
+	created         []creation
 }
 
 // Object is the value of one storage key. It does not change.
@@ -84,6 +88,7 @@ func (w *Store) Hide(selects func(*unstructured.Unstructured) bool) error {
 			w.hidden[key], w.hiddenID = o, ""
 			w.encoded, w.sorted = nil, nil
 			delete(w.objects, key)
+			w.forgetCreation(o)
 		}
 	}
 	return nil
@@ -109,12 +114,13 @@ func (w *Store) Refresh() (changed []*Object, err error) {
 		if apiserver.ResourceOfKey(key) == "events" {
 			continue
 		}
-		old := w.objects[key]
+		old, oldHidden := w.objects[key], w.hidden[key]
 		if err := w.update(key, entries[key]); err != nil {
 			return nil, err
 		}
 		if o := w.objects[key]; o != old {
 			w.version = uint64(revision)
+			w.noteChange(cmp.Or(old, oldHidden), o)
 			if o != nil {
 				changed = append(changed, o)
 			}
@@ -225,7 +231,7 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 	state = &protocol.Snapshot{
 		Execs: w.withAliases(state.Execs), Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
-		Origin: state.Origin, OwnPods: state.OwnPods, PodReplacements: state.PodReplacements,
+		Origin: state.Origin, OwnPods: state.OwnPods, PodReplacements: state.PodReplacements, Created: w.encodeCreated(),
 	}
 	for _, o := range w.hidden {
 		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {

@@ -85,8 +85,3 @@ func (s *Session) NextStep() {
 func (s *Session) ReadDirectly() []string {
 	return slices.Sorted(maps.Keys(s.reads.kinds))
 }
-
-// FailedReads returns the number of reads that the fault has failed in this workload step.
-func (s *Session) FailedReads() int {
-	return len(s.reads.failed)
-}

@@ -76,7 +76,7 @@ func (in *instance) output() io.Writer {
 		return in
 	}
 	if c.pod.replica != nil {
-		return c.pod.replica.spec.Output
+		return io.MultiWriter(in, c.pod.replica.spec.Output)
 	}
 	return io.MultiWriter(in, c.pod.kubelet.prefixed(in.prefix()))
 }

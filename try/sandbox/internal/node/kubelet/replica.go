@@ -304,7 +304,7 @@ func (r *Replica) Kill() {
 		return
 	}
 	r.kept, r.keptErr = r.Kept()
-	r.isKilled = true
+	r.isKilled, r.ended = true, cmp.Or(r.ended, r.firstEnded())
 	for _, in := range r.started {
 		in.kill()
 	}

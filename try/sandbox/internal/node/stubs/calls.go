@@ -46,14 +46,21 @@ func (r *Run) noteGuess(x *lockstep.Exchange, code int) {
 	}
 }
 
-// Describe sets the fields of all that concern the application. isReference is true for a whole run without faults.
-func (r *Run) Describe(all *protocol.Observations, isReference bool) {
+// Context is what Describe needs to know about the rest of a run.
+type Context struct {
+	IsReference bool // it is a whole run without faults
+	// MayUseUnixSocket is false if something else explains why PostgreSQL has had no client.
+	MayUseUnixSocket bool
+}
+
+// Describe sets the fields of all that concern the application.
+func (r *Run) Describe(all *protocol.Observations, run Context) {
 	s, d := r.stubs, r.stubs.dependency
 	all.AppStubHasNoFiles = s.app != nil && r.AppHasNoFiles()
 	if d.traffic.NeedsTLS() {
 		r.calls.failed["the controller requires TLS, which this PostgreSQL server does not offer; give the controller sslmode=disable"] = true
 	}
-	if d.setting == postgresTitle && isReference && !d.traffic.HasHadClient() {
+	if d.setting == postgresTitle && run.MayUseUnixSocket && !d.traffic.HasHadClient() {
 		r.calls.failed["nothing has connected to PostgreSQL, which has no Unix socket for the controller; "+
 			"most clients use TCP with `env: [PGHOST=localhost]`"] = true
 	}
@@ -84,7 +91,7 @@ func (r *Run) Describe(all *protocol.Observations, isReference bool) {
 	note(d.command != "" && d.dumpCommand == "", "the state of the dependency is not compared, because there is no `dependency-dump`")
 	note(d.traffic.Unknown > d.initialPasswords, "a role's password is not compared, because only its salted hash was seen")
 	isShipped := s.rest != nil || d.setting == postgresTitle
-	note(isShipped && isReference && !r.hasChanged, "its state never changes in the reference run, so no side effect is tested")
+	note(isShipped && run.IsReference && !r.hasChanged, "its state never changes in the reference run, so no side effect is tested")
 }
 
 func sortedTexts(set map[string]bool) (texts []string) {

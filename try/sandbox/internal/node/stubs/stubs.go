@@ -72,6 +72,8 @@ type Stubs struct {
 	// lockstep.World.StubTurns when the files were last known to be those.
 	filesTurns int
 
+	structure structure // the last result of Structured
+
 	run *Run // nil between runs
 }
 

@@ -34,7 +34,7 @@ type Errors struct {
 	needed, listed map[string]*protocol.UnservedApi
 	refused        map[string]*protocol.RefusedRequest // by verb and resource
 
-	blocked, blockedAtDeletion *protocol.BlockedWrite
+	blocked, blockedAtDeletion []*protocol.BlockedWrite
 }
 
 // NewErrors returns the recorder for a run.
@@ -139,7 +139,7 @@ func (e *Errors) Wrote(w *protocol.WriteRecord, isRelevant bool) {
 	if isOwn && hasSucceeded && w.Kind == "CustomResourceDefinition" {
 		e.failedWatch = ""
 	}
-	if isDeletion && e.blocked != nil {
+	if isDeletion && len(e.blocked) > 0 {
 		e.blockedAtDeletion = e.blocked
 	}
 	if !isRelevant {
@@ -164,16 +164,15 @@ func (e *Errors) Repeated() {
 	}
 }
 
-// SetBlockedWrite records the write at which the built-in controllers are stuck, or nil if they are
-// not.
-func (e *Errors) SetBlockedWrite(write *protocol.BlockedWrite) {
+// SetBlockedWrites records the writes that the built-in controllers cannot make.
+func (e *Errors) SetBlockedWrites(writes []*protocol.BlockedWrite) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.blocked = write
+	e.blocked = writes
 }
 
-// BlockedWrite returns the last argument of SetBlockedWrite.
-func (e *Errors) BlockedWrite() *protocol.BlockedWrite {
+// BlockedWrites returns the last argument of SetBlockedWrites.
+func (e *Errors) BlockedWrites() []*protocol.BlockedWrite {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.blocked
@@ -187,14 +186,14 @@ func (e *Errors) Observations() *protocol.Observations {
 		e.measureQuiet(openStreak(logged.Streaks))
 	}
 	return proto.CloneOf(&protocol.Observations{
-		Panics:                 sortedByKey(e.panics),
-		LoggedErrors:           sortedByKey(e.logged),
-		LastError:              e.lastError,
-		FailedWatch:            e.failedWatch,
-		UnservedApis:           slices.Concat(sortedByKey(e.needed), sortedByKey(e.listed)),
-		RefusedRequests:        sortedByKey(e.refused),
-		BlockedWrite:           e.blocked,
-		BlockedWriteAtDeletion: e.blockedAtDeletion,
+		Panics:                  sortedByKey(e.panics),
+		LoggedErrors:            sortedByKey(e.logged),
+		LastError:               e.lastError,
+		FailedWatch:             e.failedWatch,
+		UnservedApis:            slices.Concat(sortedByKey(e.needed), sortedByKey(e.listed)),
+		RefusedRequests:         sortedByKey(e.refused),
+		BlockedWrites:           e.blocked,
+		BlockedWritesAtDeletion: e.blockedAtDeletion,
 	})
 }
 

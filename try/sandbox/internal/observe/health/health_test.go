@@ -66,8 +66,8 @@ func play(script string) *protocol.Observations {
 		"quota":       respond(403, "exceeded quota"),
 		"invalid":     respond(422, "invalid"),
 		"allowed":     respond(200, ""),
-		"block":       func() { e.SetBlockedWrite(&protocol.BlockedWrite{Kind: "Pod"}) },
-		"unblock":     func() { e.SetBlockedWrite(nil) },
+		"block":       func() { e.SetBlockedWrites([]*protocol.BlockedWrite{{Kind: "Pod"}}) },
+		"unblock":     func() { e.SetBlockedWrites(nil) },
 	}
 	for name := range strings.FieldsSeq(script) {
 		events[name]()
@@ -91,8 +91,8 @@ func TestErrorsAreRecordedUntilTheyAreResolved(t *testing.T) {
 			request: "get pods" message: "cannot get resource" first_ns: 1 last_ns: 2}`,
 		"denied allowed quota": ``,
 
-		"block":                `blocked_write {kind: "Pod"}`,
-		"block delete unblock": `blocked_write_at_deletion {kind: "Pod"}`,
+		"block":                `blocked_writes {kind: "Pod"}`,
+		"block delete unblock": `blocked_writes_at_deletion {kind: "Pod"}`,
 		"block unblock delete": ``,
 	} {
 		expectMessage(t, script, play(script), want)

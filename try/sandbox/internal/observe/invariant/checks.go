@@ -77,6 +77,7 @@ func resolve(kinds Kinds, key string, texts []string) ([]*Invariant, error) {
 			one.group = mapping.GroupVersionKind.Group
 		}
 		one.Kind = mapping.GroupVersionKind.Kind
+		one.premises = slices.Insert(one.premises, 0, premise{one.Kind, func(s State) bool { return slices.ContainsFunc(s.Objects, one.isAbout) }})
 	}
 	return all, compileErr
 }
@@ -84,16 +85,28 @@ func resolve(kinds Kinds, key string, texts []string) ([]*Invariant, error) {
 // HasWriteChecks reports whether CheckWrite has anything to evaluate.
 func (c *Checks) HasWriteChecks() bool { return len(c.invariants) > 0 || len(c.focus) > 0 }
 
-// CheckWrite sets w.Violations and w.OutOfFocus from the state after that write.
-func (c *Checks) CheckWrite(w *protocol.WriteRecord, state State) {
+// ReadCreated reports whether any expression needs State.Created.
+func (c *Checks) ReadCreated() bool {
+	all := slices.Concat(c.invariants, c.convergedInvariants, c.states, c.focus, c.Expectations)
+	for _, ofStep := range c.StepExpectations {
+		all = append(all, ofStep...)
+	}
+	return slices.ContainsFunc(all, (*Invariant).readsCreated)
+}
+
+// CheckWrite sets w.Violations and w.OutOfFocus from the state after that write, and adds to the run's premises.
+func (c *Checks) CheckWrite(w *protocol.WriteRecord, state State, premises *Premises) {
+	premises.note(c.invariants, state)
 	w.Violations = violations(c.invariants, state)
 	selects := func(focus *Invariant) bool { return focus.Selects(state) }
 	w.OutOfFocus = len(c.focus) > 0 && len(state.Changes) > 0 && !slices.ContainsFunc(c.focus, selects)
 }
 
-// CheckConverged sets point.Violations and point.States from the state at that point.
-func (c *Checks) CheckConverged(point *protocol.Converged, state State) {
-	point.Violations = violations(slices.Concat(c.invariants, c.convergedInvariants), state)
+// CheckConverged sets point.Violations and point.States from the state at that point, and adds to the run's premises.
+func (c *Checks) CheckConverged(point *protocol.Converged, state State, premises *Premises) {
+	all := slices.Concat(c.invariants, c.convergedInvariants)
+	premises.note(all, state)
+	point.Violations = violations(all, state)
 	for _, one := range c.states {
 		if one.Require(state).Holds {
 			point.States = append(point.States, one.Text)

@@ -43,8 +43,8 @@ func TestEachKindOfCheckAppliesAtItsOwnPoints(t *testing.T) {
 	pod := objectOf("Pod", "b")
 	state := State{Objects: []*unstructured.Unstructured{pod}, Changes: []Change{{After: pod}}}
 	w, point := &protocol.WriteRecord{}, &protocol.Converged{}
-	c.CheckWrite(w, state)
-	c.CheckConverged(point, state)
+	c.CheckWrite(w, state, &Premises{})
+	c.CheckConverged(point, state, &Premises{})
 	if len(w.Violations) != 1 {
 		t.Errorf("violations at the write: got %v, want 1", w.Violations)
 	}

@@ -25,6 +25,8 @@ type Invariant struct {
 	program cel.Program
 	env     *cel.Env
 	checked *cel.Ast
+
+	premises []premise // in the order of the text
 }
 
 // isAbout reports whether an object is of the expression's kind.
@@ -32,22 +34,39 @@ func (r *Invariant) isAbout(o *unstructured.Unstructured) bool {
 	return o.GetKind() == r.Kind && (r.group == "" || o.GroupVersionKind().Group == r.group)
 }
 
+// The variables that premises are about.
+const (
+	objectsVariable       = "objects"
+	createdVariable       = "created"
+	externalStateVariable = "externalState"
+)
+
 // State holds the values of an expression's variables.
 type State struct {
 	Objects  []*unstructured.Unstructured
-	External string   // the dependency's dump
-	Changes  []Change // of the write that led to this state
+	Created  []*unstructured.Unstructured // by the run so far; complete only if Checks.ReadCreated
+	External string                       // the dependency's dump
+	// ExternalState is called only for an expression that reads it; see stubs.Stubs.Structured.
+	ExternalState func() any
+	Changes       []Change // of the write that led to this state
 }
 
 // Change holds two versions of an object. Before is nil for a creation, and After for a removal.
 type Change struct{ Before, After *unstructured.Unstructured }
 
 func (s State) variables() map[string]any {
-	all := make([]any, 0, len(s.Objects))
-	for _, o := range s.Objects {
+	return map[string]any{
+		objectsVariable: fieldsOf(s.Objects), createdVariable: fieldsOf(s.Created),
+		"external": s.External, externalStateVariable: s.ExternalState, "object": nil, "oldObject": nil,
+	}
+}
+
+func fieldsOf(objects []*unstructured.Unstructured) []any {
+	all := make([]any, 0, len(objects))
+	for _, o := range objects {
 		all = append(all, o.Object)
 	}
-	return map[string]any{"objects": all, "external": s.External, "object": nil, "oldObject": nil}
+	return all
 }
 
 // bind sets `object` and `oldObject`, which are equal unless the write created or modified o.
@@ -88,7 +107,8 @@ func (r *Invariant) compile(expression string, result *cel.Type, noun string) er
 		IntroducedVersion: version.MajorMinor(1, 0),
 		EnvOptions: []cel.EnvOption{
 			cel.Variable("object", cel.DynType), cel.Variable("oldObject", cel.DynType),
-			cel.Variable("objects", cel.ListType(cel.DynType)), cel.Variable("external", cel.StringType),
+			cel.Variable(objectsVariable, cel.ListType(cel.DynType)), cel.Variable(createdVariable, cel.ListType(cel.DynType)),
+			cel.Variable("external", cel.StringType), cel.Variable(externalStateVariable, cel.MapType(cel.StringType, cel.DynType)),
 		},
 	})
 	if err != nil {
@@ -103,8 +123,21 @@ func (r *Invariant) compile(expression string, result *cel.Type, noun string) er
 		return protocol.InputErrorf("expected a %s expression, got %s", noun, checked.OutputType())
 	}
 	r.env, r.checked = env, checked
+	if r.premises, err = premisesIn(checked.NativeRep().Expr()); err != nil {
+		return err
+	}
 	r.program, err = env.Program(checked)
 	return err
+}
+
+// readsCreated reports whether the expression needs State.Created.
+func (r *Invariant) readsCreated() bool {
+	for _, reference := range r.checked.NativeRep().ReferenceMap() {
+		if reference.Name == createdVariable {
+			return true
+		}
+	}
+	return false
 }
 
 // Check evaluates the invariant. An evaluation error counts as a violation.
@@ -169,6 +202,9 @@ func (r *Invariant) holds(variables map[string]any) (bool, string) {
 	value, _, err := r.program.Eval(variables)
 	if err != nil {
 		return false, err.Error() // usually a missing field that needs a has() guard
+	}
+	if value.Type() != types.BoolType {
+		return false, "expected a boolean, got " + value.Type().TypeName()
 	}
 	return value == types.True, ""
 }

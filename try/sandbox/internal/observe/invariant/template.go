@@ -28,6 +28,9 @@ func NewTemplate(document []byte) (*Template, error) {
 		if err := r.compile(r.Text[len("${cel:"):len(r.Text)-1], cel.StringType, "string"); err != nil {
 			return nil, fmt.Errorf("invalid %s: %w", r.Text, err)
 		}
+		if r.readsCreated() {
+			return nil, fmt.Errorf("invalid %s: a step cannot read `created`; use `objects`", r.Text)
+		}
 		t.expressions[string(match)] = r
 	}
 	if len(t.expressions) == 0 {

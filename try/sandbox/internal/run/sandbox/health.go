@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/health"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -24,6 +25,11 @@ func (r *run) Responded(request string, code int, body []byte) {
 func (r *run) addView() {
 	r.missing.AddIdleCluster(r.sandbox.snapshots.Objects(), r.Now())
 	r.views = append(r.views, r.view())
+	if isAfterDeletion := r.sandbox.workload.IsDeletion(int(r.state.StepsDone)); !isAfterDeletion { // which may keep a Pod waiting
+		for _, o := range r.sandbox.snapshots.Objects() {
+			r.observePod(o)
+		}
+	}
 }
 
 func (r *run) view() *protocol.ClusterView {
@@ -32,7 +38,7 @@ func (r *run) view() *protocol.ClusterView {
 		Step:            r.state.StepsDone,
 		FollowsDeletion: s.workload.IsDeletion(step),
 		Objects:         health.ViewsOf(s.snapshots.Objects(), s.snapshots.Hidden(), s.given.Has),
-		BlockedWrite:    r.errors.BlockedWrite(),
+		BlockedWrites:   r.errors.BlockedWrites(),
 		PodGroups:       controllers.PodGroups(s.snapshots.Objects()),
 		Services:        controllers.Services(s.snapshots.Objects()),
 	}
@@ -102,6 +108,7 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views, all.Impact, all.WritesBeforeFault = r.views, r.faults.Impact(), r.faults.WritesBefore()
+	all.Premises = r.sandbox.checks.Describe(r.premises)
 	all.MissingFeatures = append(r.missing.Sorted(r.sandbox.cluster.HasManager()), r.sandbox.pods.SkippedContainers()...)
 	if r.reviewsTokens.Load() {
 		all.MissingFeatures = append(all.MissingFeatures,
@@ -109,7 +116,8 @@ func (r *run) observations() *protocol.Observations {
 			&protocol.MissingFeature{Name: "the user's UID and extra fields in admission", Remedy: "test it on a real cluster"})
 	}
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
-	r.stubs.Describe(all, r.isReference())
+	all.StuckPods = r.stuckPods()
+	r.stubs.Describe(all, stubs.Context{IsReference: r.isReference(), MayUseUnixSocket: r.mayUseUnixSocket(all.StuckPods)})
 	if r.steps.Left() > 0 {
 		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}
 	}

@@ -114,6 +114,7 @@ func (r *run) fireShortTimer() bool {
 func (r *run) disturb() {
 	r.tracker.Restart(r.Now())
 	r.activity.Changed(true)
+	r.builtIn.Unblock()
 }
 
 // jumpOrConverge follows an idle point at which nothing is left to do.
@@ -209,7 +210,7 @@ func (r *run) beginStage() {
 func (r *run) converge(isEarly bool) {
 	now := r.Now()
 	r.leadership.CheckRenewals()
-	if r.isOver() {
+	if r.isOver() || r.builtIn.RetryBeforeConvergence() {
 		return
 	}
 	if r.request.RecordAt != "" {
@@ -271,7 +272,7 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 	if lease, isHeld := r.leadership.LeaseDuration(); isHeld {
 		point.LeaseMs = lease.Milliseconds()
 	}
-	r.sandbox.checks.CheckConverged(point, r.expressionState())
+	r.sandbox.checks.CheckConverged(point, r.expressionState(), &r.premises)
 	for _, p := range r.tracker.Periodic(now) {
 		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
 	}

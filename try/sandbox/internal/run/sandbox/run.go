@@ -74,6 +74,8 @@ type run struct {
 	views        []*protocol.ClusterView
 	achievements *invariant.Achievements
 	missing      controllers.MissingFeatures
+	premises     invariant.Premises
+	stuck        health.StuckPods
 
 	reviewsTokens atomic.Bool // the controller has sent a TokenReview
 
@@ -166,6 +168,7 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	if err := s.network.Prepare(faults.Replicas()); err != nil {
 		return nil, err
 	}
+	s.snapshots.TrackCreations(s.start != "" && s.checks.ReadCreated())
 	state, staleVersion, err := s.enter(q)
 	if err == nil {
 		err = s.enterOwnPods(state, q.ReplacesPod)
@@ -207,7 +210,7 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.beginStage()
 	if err := r.replicas.Add(); err != nil {
 		r.end()
-		return nil, err
+		return nil, r.withOwnStuckPods(err)
 	}
 	return r, nil
 }
@@ -336,13 +339,13 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 	})
 	r.stubs.Attach(r.session)
 	r.builtIn = s.cluster.NewRun(builtin.RunConfig{
-		Session:         r.session,
-		External:        r.stubs,
-		PodPeriod:       builtin.PodPeriod(s.horizon),
-		Record:          r.Record,
-		SetBlockedWrite: r.errors.SetBlockedWrite,
-		Fail:            r.stop,
-		IsOver:          r.isOver,
+		Session:          r.session,
+		External:         r.stubs,
+		PodPeriod:        builtin.PodPeriod(s.horizon),
+		Record:           r.Record,
+		SetBlockedWrites: r.errors.SetBlockedWrites,
+		Fail:             r.stop,
+		IsOver:           r.isOver,
 	})
 	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps).UpTo(r.request.LastStep), workload.RunConfig{
 		State:       r.state,

@@ -45,5 +45,5 @@ func (w webhookRun) End(err error) error {
 		}
 	}
 	w.run.end()
-	return w.run.withLog(err)
+	return w.run.withLog(w.run.withOwnStuckPods(err))
 }

@@ -57,6 +57,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	for _, change := range r.journal.Versions() {
 		o := cmp.Or(change.After, change.Before)
 		r.missing.AddObject(o)
+		r.observePod(change.After)
 		if o.GetKind() == "ClusterRole" && len(rbac.Aggregate(slices.Concat(s.snapshots.Hidden(), s.snapshots.Objects()))) > 0 {
 			r.missing.Add("ClusterRole", "ClusterRole aggregationRule") // only the set-up aggregates roles
 		}
@@ -105,7 +106,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	w.RunningPods = r.runningPods()
 	w.LogLines = r.log.lines
 	if checks := r.sandbox.checks; checks.HasWriteChecks() {
-		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))
+		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...), &r.premises)
 	}
 	if w.By == protocol.WriteRecord_USER {
 		r.noteGivenState()
@@ -159,5 +160,12 @@ func (r *run) expressionState(changes ...invariant.Change) invariant.State {
 	snapshots := r.sandbox.snapshots
 	external, err := stubs.External(snapshots, r.state)
 	r.check(err)
-	return invariant.State{Objects: snapshots.Objects(), External: external, Changes: changes}
+	externalState := func() any {
+		value, err := r.sandbox.stubs.Structured(r.state)
+		r.check(err)
+		return value
+	}
+	return invariant.State{
+		Objects: snapshots.Objects(), Created: snapshots.Created(), External: external, ExternalState: externalState, Changes: changes,
+	}
 }
