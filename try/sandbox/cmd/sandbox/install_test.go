@@ -214,14 +214,28 @@ func TestTheControllerWritesDuringAnInstallOnlyIfThatIsStuck(t *testing.T) {
 func TestAFailedInstallNamesItsCause(t *testing.T) {
 	operator := deploymentWith("operator", plainOperator)
 	for document, want := range map[string]string{
-		hookJob("check", hookAnnotations("pre-install", 0), "", "", "echo first; echo no licence; exit 3"): "its container main exited with code 3, " +
-			"after this line: no licence\n  to install without it, add Job/check to `install.skip`",
-		deploymentWith("agent", "initContainers: [{"+shell("verify", "echo too old; exit 1")+"}], containers: [{name: a, image: a}]"): "its container verify " +
-			"exited with code 1, after this line: too old",
+		hookJob("check", hookAnnotations("pre-install", 0), "", "", "echo first; echo no licence; exit 3"): "its container main exited with code 3; " +
+			"its last line: no licence\n  to install without it, add Job/check to `install.skip`",
+		deploymentWith("agent", "initContainers: [{"+shell("verify", "echo too old; exit 1")+"}], containers: [{name: a, image: a}]"): "its init container verify " +
+			"exited with code 1; its last line: too old",
 		deploymentWith("agent", "containers: [{"+shell("main", "")+", envFrom: [{secretRef: {name: licence}}]}]"): "licence",
 		deploymentWith("agent", "serviceAccountName: absent, containers: [{"+shell("main", "")+"}]"):              "the ServiceAccount absent does not exist",
 	} {
 		reused(t).refuses(t, installing(t, "", operator, document), want)
+	}
+}
+
+func TestACompanionThatFailsInARunIsNamed(t *testing.T) {
+	const script = `until kube GET $core/configmaps/poison | grep -q '"uid"'; do sleep 10; done; echo poisoned; exit 4`
+	c := reused(t)
+	c.open(t, installing(t, "", deploymentWith("operator", plainOperator),
+		deploymentWith("agent", "serviceAccountName: operator, containers: [{"+shell("main", podTools+script)+"}]")))
+	for text, want := range map[string][]string{"": nil, post("configmaps", "{metadata: {name: poison}}"): {"poisoned"}} {
+		var lines []string
+		for _, pod := range c.script(t, c.start, nil, text).ended.Observations.StuckPods {
+			lines = append(lines, pod.LastLine)
+		}
+		expect(t, "the last lines of the stuck Pods", lines, want)
 	}
 }
 

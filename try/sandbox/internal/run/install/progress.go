@@ -1,14 +1,10 @@
 package install
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Progress is the state of a workload, as `helm install --wait --wait-for-jobs` sees it.
@@ -63,23 +59,4 @@ func isTrue(o *unstructured.Unstructured, condition string) bool {
 		fields, _ := item.(map[string]any)
 		return fields["type"] == condition && fields["status"] == "True"
 	})
-}
-
-// FailedContainer describes the first container of a Pod whose last exit was a failure, or returns "". log
-// returns the output of a container.
-func FailedContainer(stored *unstructured.Unstructured, log func(container string) []byte) string {
-	var pod core.Pod
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(stored.Object, &pod) != nil {
-		return ""
-	}
-	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		end := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
-		if end == nil || end.ExitCode == 0 || status.State.Running != nil {
-			continue
-		}
-		output := strings.TrimSpace(string(log(status.Name)))
-		last := cmp.Or(output[strings.LastIndexByte(output, '\n')+1:], strings.TrimSpace(end.Message), "(none)")
-		return fmt.Sprintf("its container %s exited with code %d, after this line: %.400s", status.Name, end.ExitCode, last)
-	}
-	return ""
 }

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"stopgap.dev/sandbox/internal/observe/election"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -66,6 +68,26 @@ func (r *run) awaitCompanions(pods []*unstructured.Unstructured) error {
 		problem += ": " + obstacle.Message
 	}
 	return protocol.InputErrorf("%s", problem)
+}
+
+// observeCompanions notes those whose containers fail. Their stored status does not show that.
+func (r *run) observeCompanions() error {
+	for _, stored := range r.sandbox.companions.pods {
+		report := r.sandbox.kubelet.Report(stored.GetUID())
+		if report == nil {
+			continue
+		}
+		status, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&core.PodStatus{
+			Phase: report.Phase, InitContainerStatuses: report.InitContainers, ContainerStatuses: report.Containers,
+		})
+		if err != nil {
+			return fmt.Errorf("the status of the Pod %s: %w", stored.GetName(), err)
+		}
+		pod := stored.DeepCopy()
+		pod.Object["status"] = status
+		r.observePod(pod)
+	}
+	return nil
 }
 
 // PassesOver implements proxy.Host. A companion's Lease changes all the time, as the controller's own lock does.

@@ -11,6 +11,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/observe/health"
 	"stopgap.dev/sandbox/internal/observe/journal"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/run/install"
@@ -51,7 +52,8 @@ type awaited struct {
 	uid           types.UID
 	progress      install.Progress
 	isIndependent bool   // it was done before the controller started
-	problem       string // the last one of its Pods, which may be gone
+	stuck         health.StuckPods
+	obstacle      string // the last one that is no stuck Pod, such as a probe that fails
 }
 
 func (a *awaited) podsIn(objects []*unstructured.Unstructured) []*unstructured.Unstructured {
@@ -95,21 +97,30 @@ func (in *installer) follow(a *awaited) {
 	}
 	stored := controllers.Obstacles(objects)
 	for _, o := range deployment.WithDependents(objects, a.uid) {
-		problem := cmp.Or(s.kubelet.Obstacle(o.GetUID()), stored[o.GetUID()]).GetMessage()
-		if controllers.IsPod(o) {
-			log := func(container string) []byte { return s.kubelet.Log(o, container, false) }
-			problem = cmp.Or(install.FailedContainer(o, log), problem)
-		}
-		if problem != "" {
-			a.problem = fmt.Sprintf("%s %s/%s: %s", o.GetKind(), o.GetNamespace(), o.GetName(), problem)
+		a.stuck.Observe(o, objects, s.kubelet.Log)
+		if obstacle := cmp.Or(s.kubelet.Obstacle(o.GetUID()), stored[o.GetUID()]).GetMessage(); obstacle != "" {
+			a.obstacle = fmt.Sprintf("%s/%s/%s: %s", o.GetKind(), o.GetNamespace(), o.GetName(), obstacle)
 		}
 	}
 }
 
+// cause returns "" if none is known.
+func (in *installer) cause(a *awaited) string {
+	if stuck := a.stuck.Sorted(); len(stuck) > 0 && stuck[0].LastLine != "" {
+		return fmt.Sprintf("%s %s; its last line: %s", stuck[0].Name, stuck[0].Cause, stuck[0].LastLine)
+	} else if len(stuck) > 0 {
+		return stuck[0].Name + " " + stuck[0].Cause
+	}
+	if blocked := in.run.errors.BlockedWrites(); a.obstacle == "" && len(blocked) > 0 {
+		return blocked[0].Message
+	}
+	return a.obstacle
+}
+
 func (in *installer) notInstalled(a *awaited, outcome string) error {
 	message := fmt.Sprintf("the bundle's %s %s", a.manifest.Title(), outcome)
-	if problem := cmp.Or(a.problem, in.run.errors.BlockedWrite().GetMessage()); problem != "" {
-		message += ": " + problem
+	if cause := in.cause(a); cause != "" {
+		message += "\n  " + cause
 	}
 	if replicas := in.run.replicas.All(); len(replicas) > 0 && replicas[0].Process.Exited() {
 		message += fmt.Sprintf("\n  the controller has exited with code %d: %s", replicas[0].Process.ExitCode(), replicas[0].Output.LastLine())

@@ -239,6 +239,7 @@ func (r *run) describePods(view *protocol.ClusterView) {
 			object.Obstacle = obstacle
 		}
 	}
+	r.check(r.observeCompanions())
 	real, simulated := s.kubelet.ImagesIn(s.snapshots.Objects())
 	r.realImages = sortedSet(r.realImages, real)
 	r.simulatedImages = sortedSet(r.simulatedImages, simulated)
