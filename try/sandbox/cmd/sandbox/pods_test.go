@@ -147,6 +147,11 @@ func TestContainersFromImages(t *testing.T) {
 		expect(t, "output", s.ended.Output, []string{"first", "side", "main"})
 		expectEqual(t, "phase", c.podAtEnd(t, s, "p").Status.Phase, corev1.PodSucceeded)
 	})
+	t.Run("the image of a Pod that is gone counts as real", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("p", "restartPolicy: Never, containers: [{"+shell("main", "true")+"}]")+
+			"sleep 20; api pods/p -X DELETE -o /dev/null")
+		expect(t, "real images", s.ended.Observations.RealImages, []string{"tools:1"})
+	})
 	t.Run("an entry point can drop root", func(t *testing.T) {
 		const drops = "id -u; chown app /tmp && exec setpriv --reuid=app --regid=app --clear-groups id -un"
 		pod := postPod("p", `restartPolicy: Never,

@@ -240,7 +240,12 @@ func (r *run) describePods(view *protocol.ClusterView) {
 		}
 	}
 	r.check(r.observeCompanions())
-	real, simulated := s.kubelet.ImagesIn(s.snapshots.Objects())
+	r.noteImages(s.snapshots.Objects()...)
+}
+
+// noteImages also follows each write, because a Job's Pod may be gone before the cluster converges.
+func (r *run) noteImages(objects ...*unstructured.Unstructured) {
+	real, simulated := r.sandbox.kubelet.ImagesIn(objects)
 	r.realImages = sortedSet(r.realImages, real)
 	r.simulatedImages = sortedSet(r.simulatedImages, simulated)
 }

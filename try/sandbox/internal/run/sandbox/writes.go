@@ -57,6 +57,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	for _, change := range r.journal.Versions() {
 		o := cmp.Or(change.After, change.Before)
 		r.missing.AddObject(o)
+		r.noteImages(o)
 		r.observePod(change.After)
 		if o.GetKind() == "ClusterRole" && len(rbac.Aggregate(slices.Concat(s.snapshots.Hidden(), s.snapshots.Objects()))) > 0 {
 			r.missing.Add("ClusterRole", "ClusterRole aggregationRule") // only the set-up aggregates roles
