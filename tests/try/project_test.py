@@ -356,17 +356,18 @@ class TestFile:
         project.opened(project.read())
         assert "a: v1.36.2" in project.read(".bundle")
 
-    @pytest.mark.parametrize("flags, components", [
-        ([], ["kubernetes-1.38"]),
-        (["--cluster-controllers=-job"], ["kubernetes-1.38"]),
-        (["--cluster-controllers=real"], ["kubernetes-1.38", "controller-manager-1.38"])])
-    def test_only_the_programs_that_run_are_built(self, project, flags, components):
+    @pytest.mark.parametrize("controllers, components", [
+        ("", ["kubernetes-1.38"]),
+        ("-job", ["kubernetes-1.38"]),
+        ("real", ["kubernetes-1.38", "controller-manager-1.38"])])
+    def test_only_the_programs_that_run_are_built(self, project, controllers, components):
         project.write({"clone/tools/setup/component": '#!/bin/sh\necho "$1" >>.asked; printf .'})
         (project.root / "clone/tools/setup/component").chmod(0o755)
         project.environment.pop("KUBEBUILDER_ASSETS", None)
         project.environment.update(STOPGAP_ROOT=str(project.root / "clone"),
                                    STOPGAP_READER=str(TREE / ".stopgap/sandbox"))
-        project.opened(GOOD + "kubernetes: '1.38'", *flags)
+        project.opened(GOOD + "kubernetes: '1.38'\n"
+                       f"workloads: {{a: {{}}, b: {{cluster-controllers: [{controllers}]}}}}")
         assert [one for one in project.read(".asked").split() if "1.38" in one] == components
 
     def test_helm_needs_no_download_of_subcharts(self, project):
