@@ -88,7 +88,7 @@ def test_a_kind_is_vacuous_only_if_no_shard_and_no_workload_has_it(project):
     project.configure(
         f"{MARK} || post api/v1/namespaces/default/secrets '{{metadata: {{name: a}}}}'",
         invariant=["Secret: true", "Service: true", "Job: true"], expect=DONE,
-        rules=[{"match": {"object": ["Secret"]}, "action": "ignore", "reason": "a"}],
+        rules=[{"match": {"check": ["extra"]}, "action": "ignore", "reason": "a"}],
         workloads={"with": {"apply": [service]}, "without": {}})
     assert "vacuous: no Secret existed in a run without faults" in project.run(0, "check")
     for shard in "123":

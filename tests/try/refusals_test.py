@@ -78,12 +78,51 @@ def test_another_refusal_is_a_problem_of_its_own_object(project, operation, reso
     project.run(0, "check")
 
 
+def deletion_hook(service):
+    return json.dumps({
+        "apiVersion": ADMISSION, "kind": "ValidatingWebhookConfiguration",
+        "metadata": {"name": "guard"}, "webhooks": [{
+            "name": "guard.example.dev", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+            "rules": [rule("DELETE", "configmaps")],
+            "clientConfig": {"service": {"name": service, "namespace": "default"}}}]})
+
+
 def test_a_webhook_that_cannot_be_called_holds_up_no_other_object(project):
-    hook = {"apiVersion": ADMISSION, "kind": "ValidatingWebhookConfiguration",
-            "metadata": {"name": "guard"}, "webhooks": [{
-                "name": "guard.example.dev", "admissionReviewVersions": ["v1"],
-                "sideEffects": "None", "rules": [rule("DELETE", "configmaps")],
-                "clientConfig": {"service": {"name": "absent", "namespace": "default"}}}]}
-    project.configure(f"""post apis/{ADMISSION}/validatingwebhookconfigurations '{json.dumps(hook)}'
+    project.configure(f"""
+        post apis/{ADMISSION}/validatingwebhookconfigurations '{deletion_hook("absent")}'
         post $maps '{RECORD}'; job work""", expect=[WORK_IS_DONE, exists("record")])
     assert "failed calling webhook" in project.run(0, "check")
+
+
+RETAINS_FOR_AN_HOUR = """
+import datetime, http.server, json, os, ssl, time
+
+class Retain(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        request = review.pop("request")
+        created = request["oldObject"]["metadata"]["creationTimestamp"]
+        age = time.time() - datetime.datetime.fromisoformat(created).timestamp()
+        review["response"] = {"uid": request["uid"], "allowed": age > 3600}
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(review).encode())
+
+directory = os.environ["TMPDIR"] + "/k8s-webhook-server/serving-certs"
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+context.load_cert_chain(directory + "/tls.crt", directory + "/tls.key")
+server = http.server.HTTPServer(("127.0.0.1", 9443), Retain)
+server.socket = context.wrap_socket(server.socket, server_side=True)
+server.serve_forever()
+"""
+
+
+def test_the_controllers_webhook_may_retain_a_record_for_an_hour(project):
+    project.configure(f"""
+        api $jobs/work || {{ post $maps '{RECORD}'; job work; }}
+        exec /usr/bin/python3 -S -c '{RETAINS_FOR_AN_HOUR}'""",
+        apply=[project.write("hook.yaml", deletion_hook("webhook"))],
+        steps=[{"expect": exists("record")}, {"expect": WORK_IS_DONE}, {"advance": "1h"}],
+        expect=["!" + exists("record")])
+    assert "refused" not in project.run(0, "check")

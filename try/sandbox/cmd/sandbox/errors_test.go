@@ -129,15 +129,15 @@ metadata: {name: a}
 	}
 }
 
-func TestBuiltInControllersRetryInEachRun(t *testing.T) {
+func TestEachRunRecordsTheFirstRejectionOfABuiltInController(t *testing.T) {
 	c := given(t)
 	for run := range 2 {
 		s := c.run(t, c.start, nil, "podless")
 		rejected := slices.DeleteFunc(s.writes[:s.converged[0].Writes], func(w *protocol.WriteRecord) bool {
 			return w.Kind != "Pod" || w.Code < 400
 		})
-		if len(rejected) != 4 {
-			t.Errorf("attempts in run %d: got %d, want 4: %v", run, len(rejected), s.ended)
+		if len(rejected) != 1 {
+			t.Errorf("rejections in run %d: got %d, want 1: %v", run, len(rejected), s.ended)
 		}
 	}
 }
