@@ -174,11 +174,9 @@ reports::CauseReport Output::FindingOf(const SearchView& search, const Cause& ca
 
 reports::Result Output::ResultOfSearch(const SearchView& search,
                                        const std::vector<std::string>& schedules,
-                                       const std::string& input_file,
-                                       const std::string& note) const {
+                                       const std::string& input_file) const {
   const Environment redactor = Redactor();
   reports::Result result = ResultOf(search, schedules, input_file, redactor);
-  if (!note.empty()) result.add_notes(note);
   redactor.RedactFields(result);
   return result;
 }

@@ -56,12 +56,11 @@ class Output {
   // Returns a line for the simulated Pods that have ended by themselves, and one for those of
   // `long-running`.
   Texts AssumptionsOf(const Reference& reference) const;
-  // See DescriptionOf and ResultOf in result.h. `note` may be empty.
+  // See DescriptionOf and ResultOf in result.h.
   reports::CauseReport FindingOf(const SearchView& search, const Cause& cause) const;
   reports::Result ResultOfSearch(const SearchView& search,
                                  const std::vector<std::string>& schedules = {},
-                                 const std::string& input_file = "",
-                                 const std::string& note = "") const;
+                                 const std::string& input_file = "") const;
   // The result of a replay in which `run` has repeated the recording of `finding` exactly.
   reports::Result ResultOfRepetition(const RunResult& run, reports::CauseReport finding) const;
   // The text of a schedule file, and a trigger as a regression stores it.
