@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from support import releases
+from support import TREE, releases
 
 
 def steps_of(gate, schedule, code):
@@ -26,7 +26,7 @@ def test_each_step_of_a_stored_schedule_is_replayed(gate, release, name, code):
 
 
 def test_a_stored_schedule_outlives_its_goals_and_its_property(gate):
-    text = (releases.DIRECTORIES[0] / "gate-with-scenario.schedule").read_text()
+    text = (TREE / "tests/releases/d9803e25/gate-with-scenario.schedule").read_text()
     goals = ['reaches: "verdict adopt"', 'rules: "pause-a-suspended-proof"']
     lines = goals + [ast.literal_eval(line) for line in re.findall(r"scenario_line: (.*)", text)]
     text = text.replace("scenario_line:", "".join(
