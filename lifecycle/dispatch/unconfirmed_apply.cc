@@ -1,6 +1,7 @@
 #include "lifecycle/dispatch/unconfirmed_apply.h"
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/database_identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/conditions.h"
 
@@ -11,9 +12,11 @@ constexpr char kHadNoEffect[] =
     "an Apply of this artifact succeeded, but the database still shows work to do; the SQL runs "
     "again only after a new release or a new approval";
 
+// Another route may lead to the same database, on which the SQL must not run again.
 bool IsAbout(const api::UnconfirmedApply& record, absl::string_view artifact,
              absl::string_view database) {
-  return record.artifact_digest() == artifact && record.target_identity_digest() == database;
+  return record.artifact_digest() == artifact &&
+         api::HaveSameOrigin(record.target_identity_digest(), database);
 }
 
 void PointAt(const api::ActiveOperation& claim, api::UnconfirmedApply& record) {

@@ -1,5 +1,7 @@
 #include "lifecycle/rules/history_verdict.h"
 
+#include "lifecycle/api/database_identity.h"
+
 namespace lifecycle::rules {
 
 HistoryVerdict VerdictOfHistory(const HistoryFacts& facts) {
@@ -50,7 +52,7 @@ const char* HistoryBlockedReason(HistoryVerdict verdict) {
 bool SettledByReading(int64_t pending_count, absl::string_view record_target_digest,
                       absl::string_view history_target_digest) {
   return pending_count == 0 && !record_target_digest.empty() &&
-         record_target_digest == history_target_digest;
+         api::IsStoredDatabase({.stored = record_target_digest, .found = history_target_digest});
 }
 
 }  // namespace lifecycle::rules

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "lifecycle/api/database_identity.h"
+#include "lifecycle/api/digest.h"
 #include "lifecycle/rules/decision_table.h"
 
 namespace lifecycle::rules {
@@ -47,6 +49,15 @@ TEST(HistoryVerdictTest, SettlesOnlyWhenNothingIsPendingInTheRunsOwnDatabase) {
         };
         return SettledByReading(std::stoi(in[0]), digest(1), digest(2)) ? "yes" : "no";
       });
+}
+
+TEST(HistoryVerdictTest, ACopyOfTheRunsDatabaseSettlesOnlyARecordWithoutARoute) {
+  const std::string data = api::DigestOf("data");
+  const std::string original = api::RoutedIdentity({.data = data, .route = api::DigestOf("a")});
+  const std::string copy = api::RoutedIdentity({.data = data, .route = api::DigestOf("b")});
+  EXPECT_TRUE(SettledByReading(0, original, original));
+  EXPECT_FALSE(SettledByReading(0, original, copy));
+  EXPECT_TRUE(SettledByReading(0, data, copy));
 }
 
 }  // namespace

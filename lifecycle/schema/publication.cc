@@ -45,7 +45,7 @@ api::PtahSchemaPlanSpec SpecOf(const Pass& pass, const api::FramePayload& frame,
   plan.set_size(static_cast<int64_t>(frame.stdout().size()));
   plan.set_artifact_digest(claim.source().digest());
   plan.set_coordination_digest(claim.coordination_digest());
-  plan.set_target_identity_digest(claim.target_identity_digest());
+  plan.set_target_identity_digest(frame.target_identity_digest());
   plan.set_actual_state_fingerprint(status.target().drift_report_digest());
   plan.set_desired_state_fingerprint(claim.source().digest());
   plan.set_policy_fingerprint(PolicyFingerprint(pass.schema()));

@@ -812,10 +812,10 @@ constexpr Named kProofRules[] = {
      .definition = "If a reading of the proof fails with the Apply's Secrets, let the next one use "
                    "the Secrets and timeouts that the spec names now. If that fails too, go back.",
      .notes = "The old Secret may have been renamed. Such a reading counts only if it reports the "
-              "Apply's target identity; otherwise the schema is blocked with `TargetMoved`. A "
-              "physical replica has the identity of its primary, so the Secret must not lead to "
-              "one. The spec's registry credentials are used only if it still names the Apply's "
-              "registry. An Apply never changes its Secret."},
+              "Apply's target identity; otherwise the schema is blocked with `TargetMoved`. That "
+              "identity includes the host and the port, because a copy has the same data. The "
+              "spec's registry credentials are used only if it still names the Apply's registry. "
+              "An Apply never changes its Secret."},
     {.name = "hold-back-a-repeated-apply",
      .definition = "If an Apply has succeeded but the next reading still finds work to do, ask for "
                    "a new approval before applying that artifact again, even under `Always`.",

@@ -1,6 +1,7 @@
 #include "operator/runner/operations.h"
 
 #include "base/status_macros.h"
+#include "lifecycle/api/database_identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
 #include "operator/runner/migrations.h"
@@ -17,10 +18,13 @@ absl::StatusOr<Database> OpenDatabase(const Settings& settings, api::FramePayloa
   ASSIGN_OR_RETURN(Database database, OpenSession(settings));
   ASSIGN_OR_RETURN(*frame.mutable_target_identity_digest(), database.Identity());
   frame.set_observed_dialect(api::DialectOfEngine(settings.engine));
-  if (!settings.expected_target.empty() &&
-      settings.expected_target != frame.target_identity_digest()) {
-    return Failure(api::error_code::kWrongDatabase,
-                   "the URL leads to another database than the plan's");
+  if (const std::string& planned = settings.expected_target; !planned.empty()) {
+    if (!api::IsStoredDatabase({.stored = planned, .found = frame.target_identity_digest()})) {
+      return Failure(api::error_code::kWrongDatabase,
+                     "the URL leads to another database than the plan's, or takes another route");
+    }
+    // The manager expects the plan's own identity, even if that has no route.
+    frame.set_target_identity_digest(planned);
   }
   RETURN_IF_ERROR(TakeLock(settings, database));
   return database;

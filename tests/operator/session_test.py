@@ -1,6 +1,7 @@
 """Tests what the reference runner does about its server, its session and unusual SQL."""
 
 import contextlib
+import hashlib
 import os
 import re
 import select
@@ -140,6 +141,48 @@ def test_an_apply_runs_only_in_the_database_of_its_plan(runner):
     assert_not_started(frame)
     assert (frame["targetIdentityDigest"], tables()) == (identity, [])
     runner.assert_run(runner.perform("migration-apply", expect_target=identity), "applied", [1])
+
+
+@pytest.mark.parametrize("operation", ("migration-apply", "apply"))
+def test_a_plan_for_a_restored_copy_does_not_run_on_the_original(runner, module_directory,
+                                                                 operation):
+    copy, home = runner.root / "copy", runner.root / "home"
+    shutil.copytree(module_directory / "template", copy)
+    home.mkdir()
+    runner.approve(FIRST)
+    (runner.artifact / "b.table").write_text("id int")
+    runner.plan()
+    with serving([DATABASE, "serve", copy], home):
+        origin = "SELECT system_identifier FROM pg_control_system()"
+        assert sql_at(home, origin) == sql(origin)
+        of_copy = runner.perform("observe", target_url=url_of(home))["targetIdentityDigest"]
+    assert_not_started(runner.perform(operation, "WrongDatabase", expect_target=of_copy))
+    assert tables() == []
+
+
+@pytest.mark.parametrize("addition", (
+    "&port=5432", "&password=rotated", "&sslmode=disable", "&options=-cwork_mem%3D1MB"))
+def test_credentials_and_options_are_no_part_of_the_identity(runner, addition):
+    url = runner.settings["target_url"] + addition
+    assert (runner.perform("observe", target_url=url)["targetIdentityDigest"]
+            == runner.perform("observe")["targetIdentityDigest"])
+
+
+def identity_without_a_route(database):
+    """Returns the identity that revision a0e91adc has stored for a database of this server."""
+    texts = (*sql("SELECT system_identifier FROM pg_control_system()"), database)
+    encoded = b"".join(len(text).to_bytes(8, "little") + text.encode() for text in texts)
+    return "sha256:" + hashlib.sha256(encoded).hexdigest()
+
+
+def test_a_stored_identity_without_a_route_still_names_its_database(runner):
+    runner.approve(FIRST)
+    runner.perform("migration-apply", "WrongDatabase",
+                   expect_target=identity_without_a_route("template1"))
+    stored = identity_without_a_route("postgres")
+    frame = runner.perform("migration-apply", expect_target=stored)
+    runner.assert_run(frame, "applied", [1])
+    assert frame["targetIdentityDigest"] == stored
 
 
 @pytest.mark.parametrize("url", (

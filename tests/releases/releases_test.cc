@@ -4,14 +4,18 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "lifecycle/api/database_identity.h"
+#include "lifecycle/api/digest.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
+#include "lifecycle/dispatch/unconfirmed_apply.h"
 #include "tests/releases/stored_cluster.h"
 
 namespace lifecycle::testing {
@@ -150,6 +154,17 @@ TEST(ReleasesTest, AnApplyEndsAndRunsAtMostOnceWhereverTheUpgradeFindsIt) {
   EXPECT_GE(marked, 100);
 }
 
+// Runs passes until a schema's proof is settled, and ends each reading with `frame_of(operation)`.
+void FinishTheProof(UpgradedManager& manager, const auto& frame_of) {
+  for (int pass = 0; manager.Resource<api::PtahSchema>().status().has_pending_observation();
+       ++pass) {
+    ASSERT_LT(pass, kPassesMax);
+    EXPECT_EQ(manager.Pass(), absl::OkStatus());
+    if (!manager.Claim().job_uid().empty())
+      manager.EndJob(frame_of(manager.Jobs().at(manager.Claim().job_name())));
+  }
+}
+
 TEST(ReleasesTest, AFailedApplyIsNeitherForgottenNorRepeated) {
   int proofs = 0;
   ForEachCluster([&](const StoredCluster& cluster, UpgradedManager& manager) {
@@ -157,12 +172,8 @@ TEST(ReleasesTest, AFailedApplyIsNeitherForgottenNorRepeated) {
       return;
     ++proofs;
     const auto status = [&] { return manager.Resource<api::PtahSchema>().status(); };
-    for (int pass = 0; status().has_pending_observation(); ++pass) {
-      ASSERT_LT(pass, kPassesMax);
-      EXPECT_EQ(manager.Pass(), absl::OkStatus());
-      if (manager.Claim().job_uid().empty()) continue;
-      manager.EndJob(cluster.frames->at(manager.Jobs().at(manager.Claim().job_name())));
-    }
+    FinishTheProof(manager,
+                   [&](const std::string& operation) { return cluster.frames->at(operation); });
     EXPECT_EQ(status().phase(), api::phase::kFailed);
     EXPECT_EQ(status().unconfirmed_apply().failure(),
               cluster.frames->at(api::runner_operation::kApply).error().message());
@@ -171,6 +182,57 @@ TEST(ReleasesTest, AFailedApplyIsNeitherForgottenNorRepeated) {
     EXPECT_EQ(CountApplies(manager), 1);
   });
   EXPECT_GE(proofs, 6);
+}
+
+// Returns the frame of a reading as the present runner reports it: with the database's route.
+api::FramePayload WithRoute(api::FramePayload frame) {
+  frame.set_target_identity_digest(api::RoutedIdentity(
+      {.data = frame.target_identity_digest(), .route = api::DigestOf("a route")}));
+  return frame;
+}
+
+TEST(ReleasesTest, AProofWithoutARouteIsSettledByReadingsWithOne) {
+  int proofs = 0;
+  ForEachCluster([&](const StoredCluster& cluster, UpgradedManager& manager) {
+    if (cluster.history != "schema-succeeds" || cluster.phase != api::phase::kVerifyingConvergence)
+      return;
+    ++proofs;
+    FinishTheProof(manager, [&](const std::string& operation) {
+      return WithRoute(cluster.frames->at(operation));
+    });
+    EXPECT_EQ(manager.Resource<api::PtahSchema>().status().phase(), api::phase::kInSync);
+    EXPECT_EQ(CountApplies(manager), 1);
+  });
+  EXPECT_GE(proofs, 6);
+}
+
+// Returns the frames of the same release's failed Apply, whose proof finds the same work again.
+const std::map<std::string, api::FramePayload>& FramesOfAFailure(const StoredCluster& cluster) {
+  const std::string file = cluster.title.substr(0, cluster.title.find(':'));
+  const auto is_its_failure = [&](const StoredCluster& other) {
+    return other.history == "schema-fails" && other.title.starts_with(file);
+  };
+  return *std::ranges::find_if(StoredClusters(), is_its_failure)->frames;
+}
+
+TEST(ReleasesTest, ASuccessWithoutARouteIsNotRepeatedOnceReadingsHaveOne) {
+  int proofs = 0;
+  ForEachCluster([&](const StoredCluster& cluster, UpgradedManager& manager) {
+    const auto status = [&] { return manager.Resource<api::PtahSchema>().status(); };
+    if (cluster.history != "schema-succeeds" || !status().has_pending_observation() ||
+        !status().unconfirmed_apply().succeeded() || status().has_active_operation()) {
+      return;
+    }
+    ++proofs;
+    FinishTheProof(manager, [&](const std::string& operation) {
+      return WithRoute(FramesOfAFailure(cluster).at(operation));
+    });
+    const api::FramePayload planned =
+        WithRoute(FramesOfAFailure(cluster).at(api::runner_operation::kPlan));
+    EXPECT_EQ(status().plan().target_identity_digest(), planned.target_identity_digest());
+    EXPECT_TRUE(dispatch::WouldRepeatApply(status()));
+  });
+  EXPECT_GE(proofs, 2);
 }
 
 }  // namespace
