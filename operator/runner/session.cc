@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "operator/runner/report.h"
@@ -60,11 +61,42 @@ absl::Status CheckServer(const Settings& settings, Database& database) {
   return absl::OkStatus();
 }
 
+// Returns the schema that an element of search_path names.
+std::string SchemaNamedBy(absl::string_view element) {
+  element = absl::StripAsciiWhitespace(element);
+  const bool is_quoted = element.size() >= 2 && element.front() == '"' && element.back() == '"';
+  return is_quoted ? std::string(element.substr(1, element.size() - 2))
+                   : absl::AsciiStrToLower(element);
+}
+
+// The runner keeps its history in `public`. Following another choice could make that history look
+// empty, and overriding it would put tables where their author does not expect them. A schema that
+// does not exist counts too, because a file may create it.
+absl::Status CheckSearchPath(Database& database) {
+  ASSIGN_OR_RETURN(const Rows rows,
+                   database.Query("SELECT pg_catalog.current_setting('search_path'), "
+                                  "current_user = ANY (pg_catalog.current_schemas(false))"));
+  const bool role_has_a_schema = rows[0][1] == "t";
+  for (const absl::string_view element : absl::StrSplit(rows[0][0], ',')) {
+    const std::string schema = SchemaNamedBy(element);
+    if (schema == "public") break;
+    const bool chooses_nothing = schema.empty() || schema == "pg_catalog" || schema == "pg_temp" ||
+                                 (schema == "$user" && !role_has_a_schema);
+    if (chooses_nothing) continue;
+    return Failure("UnsupportedSearchPath",
+                   "the search_path of the URL, the role or the database chooses another schema "
+                   "than public, which is the only one that the runner manages; to use public, add "
+                   "options=-csearch_path%3Dpublic to the URL");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Database> OpenSession(const Settings& settings) {
   ASSIGN_OR_RETURN(Database database, Database::Connect(settings));
   RETURN_IF_ERROR(CheckServer(settings, database));
+  RETURN_IF_ERROR(CheckSearchPath(database));
   RETURN_IF_ERROR(database.Run(OwnSettings(settings)));
   return database;
 }

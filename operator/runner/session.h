@@ -14,7 +14,8 @@
 namespace ptah_runner {
 
 // Opens a session on a primary, which is read-only unless the operation is an Apply. Errors: the
-// Failure UnsupportedServer, before any setting is changed; those of Database.
+// Failures UnsupportedServer and UnsupportedSearchPath, before any setting is changed; those of
+// Database.
 absl::StatusOr<Database> OpenSession(const Settings& settings);
 
 // Returns the statements that make the server end the session if its client falls silent. They

@@ -134,6 +134,39 @@ def test_a_replica_is_refused(runner, module_directory):
     assert "replica" in frame["error"]["message"]
 
 
+TO_PUBLIC = "&options=-csearch_path%3Dpublic"
+
+
+@pytest.mark.parametrize("path, error", (
+    ("app", "UnsupportedSearchPath"), ("absent,public", "UnsupportedSearchPath"),
+    ("pg_catalog,app", "UnsupportedSearchPath"), ("%22Public%22", "UnsupportedSearchPath"),
+    ("PUBLIC,app", None), ("pg_catalog,%22public%22", None), ("", None)))
+def test_a_url_must_not_choose_another_schema(runner, path, error):
+    runner.approve(FIRST)
+    sql("CREATE SCHEMA IF NOT EXISTS app")
+    url = runner.settings["target_url"] + f"&options=-csearch_path%3D{path}"
+    runner.perform("migration-history", error, target_url=url)
+    frame = runner.perform("migration-apply", error, target_url=url)
+    assert ("mutationStarted" in frame, tables()) == ((False, []) if error else (True, ["a"]))
+
+
+@pytest.mark.parametrize("choice, undo", (
+    ("ALTER ROLE postgres SET search_path = app, public", "ALTER ROLE postgres RESET search_path"),
+    ("ALTER DATABASE postgres SET search_path = app", "ALTER DATABASE postgres RESET search_path"),
+    ("CREATE SCHEMA postgres", "DROP SCHEMA postgres")))
+def test_a_role_or_a_database_must_not_choose_another_schema(runner, choice, undo):
+    runner.approve(FIRST)
+    sql(choice)
+    try:
+        frame = runner.perform("migration-apply", "UnsupportedSearchPath")
+        assert_not_started(frame)
+        assert TO_PUBLIC[1:] in frame["error"]["message"]
+        runner.perform("migration-apply", target_url=runner.settings["target_url"] + TO_PUBLIC)
+    finally:
+        sql(undo)
+    assert tables() == ["a"]
+
+
 def test_an_apply_runs_only_in_the_database_of_its_plan(runner):
     runner.approve(FIRST)
     identity = runner.perform("migration-history")["targetIdentityDigest"]
