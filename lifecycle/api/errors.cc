@@ -46,6 +46,21 @@ bool HasReason(const absl::Status& status, int code, absl::string_view reason) {
   return error && error->code == code && error->reason == reason;
 }
 
+// The filters of k8s.io/apiserver that turn a request away each ask for a retry, in one of two
+// forms, and their words vary. A timeout also has Retry-After, but another code. A proxy's 503 is
+// no Status, and may follow the write.
+//
+//   429 in plain text     WithPriorityAndFairness, WithMaxInFlightLimit, WithRetryAfter
+//   503 as a Status       WithWaitGroup, and WithMuxAndDiscoveryComplete during the start
+bool IsPlainAnswerOfAFilter(int code, const ErrorHeaders& headers) {
+  return headers.has_retry_after && code == 429 &&
+         headers.content_type == "text/plain; charset=utf-8";
+}
+
+bool IsStatusOfAFilter(int code, absl::string_view reason, const ErrorHeaders& headers) {
+  return headers.has_retry_after && code == 503 && reason == "ServiceUnavailable";
+}
+
 }  // namespace
 
 absl::Status ToStatus(const ApiError& error) {
@@ -54,7 +69,7 @@ absl::Status ToStatus(const ApiError& error) {
   return status;
 }
 
-absl::Status DecodeError(int code, absl::string_view body) {
+absl::Status DecodeError(int code, absl::string_view body, const ErrorHeaders& headers) {
   using nlohmann::json;
   const json status = json::parse(body.begin(), body.end(), nullptr, /*allow_exceptions=*/false);
   const auto text = [](const json& object, const char* name) {
@@ -63,12 +78,14 @@ absl::Status DecodeError(int code, absl::string_view body) {
   };
   if (text(status, "kind") != "Status") {
     const absl::string_view start = absl::StripAsciiWhitespace(body).substr(0, 200);
-    return ToStatus({code, "", absl::StrCat("HTTP ", code, ": ", start)});
+    return ToStatus({code, IsPlainAnswerOfAFilter(code, headers) ? kRetryLater : "",
+                     absl::StrCat("HTTP ", code, ": ", start)});
   }
   std::string reason = text(status, "reason");
   const auto details = status.find("details");
   if (reason == kNotFound && (details == status.end() || text(*details, "name").empty()))
     reason.clear();
+  if (IsStatusOfAFilter(code, reason, headers)) reason = kRetryLater;
   return ToStatus({code, reason, text(status, "message")});
 }
 

@@ -31,6 +31,9 @@ inline constexpr char kInternalError[] = "InternalError";
 inline constexpr char kBadRequest[] = "BadRequest";
 // The client's own reason, with code 0, for a request of which it has sent no byte.
 inline constexpr char kNotSent[] = "NotSent";
+// The client's own reason for a request that a filter of the API server has not let in, because the
+// server is busy, starting or stopping.
+inline constexpr char kRetryLater[] = "RetryLater";
 
 // An error response. `code` is the HTTP status, or 0 if no response arrived (connection lost,
 // context cancelled). `reason` may be empty.
@@ -44,9 +47,14 @@ struct ApiError {
 // Returns a Status that carries `error`. The absl code is chosen for printing only.
 absl::Status ToStatus(const ApiError& error);
 
+struct ErrorHeaders {
+  absl::string_view content_type = {};
+  bool has_retry_after = false;
+};
+
 // Returns the error for an HTTP response. The body is a Status or, as from priority and fairness or
 // a load balancer, any text. The reason NotFound is kept only if the Status names an object.
-absl::Status DecodeError(int code, absl::string_view body);
+absl::Status DecodeError(int code, absl::string_view body, const ErrorHeaders& headers = {});
 
 // Returns the API error in `status`, or nullopt if it is OK or was not made by ToStatus.
 std::optional<ApiError> ApiErrorOf(const absl::Status& status);

@@ -35,13 +35,6 @@ bool WebhookCouldNotBeCalled(const CreateResponse& response) {
          NamesAWebhook(response.message, "failed calling webhook \"", "");
 }
 
-// Priority and fairness answers in plain text. Another 429 may come from a proxy, after the write.
-bool WasThrottled(const CreateResponse& response) {
-  return response.reason == api::kTooManyRequests ||
-         (response.reason.empty() &&
-          response.message == "HTTP 429: Too many requests, please try again later.");
-}
-
 bool EndedBeforeStorage(const CreateResponse& response) {
   if (response.code == 0) return response.reason == api::kNotSent;
   if (api::IsQuotaConflict(
@@ -49,7 +42,9 @@ bool EndedBeforeStorage(const CreateResponse& response) {
     return true;
   }
   if (WebhookDenied(response) || WebhookCouldNotBeCalled(response)) return true;
-  if (response.code == 429) return WasThrottled(response);
+  if (response.reason == api::kRetryLater) return true;
+  // Another 429 may come from a proxy, after the write.
+  if (response.code == 429) return response.reason == api::kTooManyRequests;
   return std::find(std::begin(kRefusals), std::end(kRefusals), response.code) !=
          std::end(kRefusals);
 }

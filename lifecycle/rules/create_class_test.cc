@@ -51,9 +51,6 @@ const Example kExamples[] = {
     {"shedding",
      CreateClass::kRefusedBeforeStoring,
      {.code = 429, .reason = "TooManyRequests", .message = "Too many requests"}},
-    {"priority and fairness",
-     CreateClass::kRefusedBeforeStoring,
-     {.code = 429, .message = "HTTP 429: Too many requests, please try again later."}},
     {"a proxy's 429", CreateClass::kAmbiguous, {.code = 429, .message = "HTTP 429: slow down"}},
     {"a quota's conflict",
      CreateClass::kRefusedBeforeStoring,
@@ -187,6 +184,31 @@ TEST(CreateClassTest, ClassifiesTheApiErrorInAStatus) {
   EXPECT_EQ(ClassifyCreate(api::ToStatus({409, api::kAlreadyExists, "exists"})),
             CreateClass::kAlreadyExists);
   EXPECT_EQ(ClassifyCreate(api::ToStatus({0, "", "connection lost"})), CreateClass::kAmbiguous);
+}
+
+TEST(CreateClassTest, OnlyTheFormOfAFiltersAnswerProvesThatNothingWasStored) {
+  constexpr char kText[] = "text/plain; charset=utf-8";
+  constexpr char kJson[] = "application/json";
+  constexpr char kUnavailable[] = R"({"kind":"Status","reason":"ServiceUnavailable"})";
+  const struct {
+    int code;
+    const char* body;
+    const char* content_type;
+    bool is_refusal;
+  } answers[] = {{429, "Any words.\n", kText, true},
+                 {503, kUnavailable, kJson, true},
+                 {429, "<html>slow down</html>", "text/html", false},
+                 {503, "upstream reset\n", kText, false},
+                 {504, R"({"kind":"Status","reason":"Timeout"})", kJson, false},
+                 {500, R"({"kind":"Status","reason":"ServerTimeout"})", kJson, false}};
+  for (const auto& [code, body, content_type, is_refusal] : answers) {
+    for (const bool has_retry_after : {false, true}) {
+      const absl::Status error = api::DecodeError(
+          code, body, {.content_type = content_type, .has_retry_after = has_retry_after});
+      EXPECT_EQ(WasRefused(error), is_refusal && has_retry_after) << body << has_retry_after;
+      EXPECT_FALSE(MayBePersistent(error)) << body;
+    }
+  }
 }
 
 TEST(CreateClassTest, AStatusThatDidNotComeFromTheServerIsAmbiguous) {

@@ -56,7 +56,9 @@ absl::StatusOr<std::string> ApiClient::Fetch(HttpRequest request) {
   ASSIGN_OR_RETURN(HttpResponse response, http_.Send(request));
   if (response.code / 100 == 2) return std::move(response.body);
   retry_after_ms_ = std::max(retry_after_ms_, response.retry_after_ms);
-  return api::DecodeError(response.code, response.body);
+  return api::DecodeError(
+      response.code, response.body,
+      {.content_type = response.content_type, .has_retry_after = response.retry_after_ms > 0});
 }
 
 int64_t ApiClient::TakeRetryAfterMs() { return std::exchange(retry_after_ms_, 0); }

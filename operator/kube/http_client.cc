@@ -49,7 +49,8 @@ class Transfer {
     const CURLcode result = done != nullptr ? done->data.result : CURLE_ABORTED_BY_CALLBACK;
     curl_multi_remove_handle(multi, easy_);
     RETURN_IF_ERROR(aborted_);
-    if (result == CURLE_OK) return HttpResponse{Code(), std::move(received_), RetryAfterMs()};
+    if (result == CURLE_OK)
+      return HttpResponse{Code(), std::move(received_), RetryAfterMs(), ContentType()};
     if (cancel.IsSet()) return NoResponse("cancelled");
     return NoResponse(error_[0] != '\0' ? error_ : curl_easy_strerror(result));
   }
@@ -115,6 +116,12 @@ class Transfer {
     curl_off_t seconds = 0;
     curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &seconds);
     return std::clamp<int64_t>(seconds, 0, INT_MAX) * 1000;
+  }
+
+  std::string ContentType() const {
+    const char* type = nullptr;
+    curl_easy_getinfo(easy_, CURLINFO_CONTENT_TYPE, &type);
+    return type == nullptr ? "" : type;
   }
 
   // An attempt begins once the connection is established, before the first byte of the request.

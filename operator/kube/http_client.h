@@ -34,6 +34,7 @@ struct HttpResponse {
   int code = 0;
   std::string body;
   int64_t retry_after_ms = 0;  // From the header Retry-After.
+  std::string content_type = "";
 };
 
 // Keeps one connection open. Each thread needs its own client.

@@ -23,13 +23,14 @@ std::vector<RecordedRefusal> ParseRefusals() {
     if (line[0] == '#') continue;
     const std::vector<std::string> cells = absl::StrSplit(line, '\t');
     int code = 0;
-    STOPGAP_CHECK(cells.size() == 6 && absl::SimpleAtoi(cells[2], &code), line);
+    STOPGAP_CHECK(cells.size() == 7 && absl::SimpleAtoi(cells[2], &code), line);
     rows.push_back({.name = cells[0],
                     .only_of_creates = cells[1] == "create",
                     .code = code,
                     .content_type = cells[3],
-                    .reason = cells[4] == "-" ? "" : cells[4],
-                    .message = cells[5]});
+                    .has_retry_after = cells[4] == "yes",
+                    .reason = cells[5] == "-" ? "" : cells[5],
+                    .message = cells[6]});
   }
   return rows;
 }
@@ -72,9 +73,12 @@ absl::Status RefusalError(uint8_t index, const api::Request& request) {
   const RecordedRefusal& row = RecordedRefusals().at(index);
   const std::string message = WithNamesOf(request, row.message);
   if (row.code == 0) return api::ToStatus({0, row.reason, message});
-  if (row.content_type != "application/json") return api::DecodeError(row.code, message + "\n");
+  const api::ErrorHeaders headers = {.content_type = row.content_type,
+                                     .has_retry_after = row.has_retry_after};
+  if (row.content_type != "application/json")
+    return api::DecodeError(row.code, message + "\n", headers);
   const nlohmann::json status = {{"kind", "Status"}, {"reason", row.reason}, {"message", message}};
-  return api::DecodeError(row.code, status.dump());
+  return api::DecodeError(row.code, status.dump(), headers);
 }
 
 }  // namespace sim

@@ -23,6 +23,7 @@ struct RecordedRefusal {
   bool only_of_creates = false;
   int code = 0;
   std::string content_type;
+  bool has_retry_after = false;
   std::string reason;
   std::string message;  // With names in braces.
 };

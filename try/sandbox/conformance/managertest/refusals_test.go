@@ -15,8 +15,10 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 	"stopgap.dev/sandbox/internal/cluster/pki"
 )
@@ -25,10 +27,11 @@ import (
 type attempt struct {
 	user, verb, name string
 	job              object
+	server           *apiserver.Server
 }
 
 func newAttempt(t *testing.T, verb, name string) *attempt {
-	return &attempt{user: "system:admin", verb: verb, name: name, job: parsef(`
+	return &attempt{server: server, user: "system:admin", verb: verb, name: name, job: parsef(`
 apiVersion: batch/v1
 kind: Job
 metadata: {namespace: %s, name: %s, labels: {attempt: %s}}
@@ -46,7 +49,8 @@ func (a *attempt) send(query string) *httptest.ResponseRecorder {
 	}
 	q, w := httptest.NewRequest(method, path+query, bytes.NewReader(must(json.Marshal(body)))), httptest.NewRecorder()
 	q.Header.Set("Content-Type", contentType(method))
-	apiservertest.Handler(server, a.user).ServeHTTP(w, q)
+	q.Header.Set("User-Agent", "ptah-manager") // A stopping server still answers its own.
+	apiservertest.Handler(a.server, a.user).ServeHTTP(w, q)
 	return w
 }
 
@@ -146,13 +150,14 @@ var provocations = map[string]func(*testing.T, *attempt){
 	},
 }
 
-// answerOf returns the last four columns of a row of refusals.tsv.
+// answerOf returns the last five columns of a row of refusals.tsv.
 func answerOf(w *httptest.ResponseRecorder) string {
 	status := struct{ Reason, Message string }{Reason: "-"}
 	if json.Unmarshal(w.Body.Bytes(), &status) != nil {
 		status.Message = strings.TrimSpace(w.Body.String())
 	}
-	return fmt.Sprint(w.Code, "\t", w.Header().Get("Content-Type"), "\t", status.Reason, "\t", status.Message)
+	retryAfter := map[bool]string{false: "-", true: "yes"}[w.Header().Get("Retry-After") != ""]
+	return fmt.Sprint(w.Code, "\t", w.Header().Get("Content-Type"), "\t", retryAfter, "\t", status.Reason, "\t", status.Message)
 }
 
 func expectRefusal(t *testing.T, verb, refusal, recorded string) {
@@ -187,10 +192,45 @@ subjects: [{kind: User, name: "system:admin"}]`, namespace(t))))
 	expect(t, "stored Jobs", len(stored.list("items")), "^0$")
 }
 
+// expectRefusalDuringShutdown stops a server of its own, which cannot say afterwards what it has stored.
+// But it lacks the attempt's namespace, so a request that it lets in gets a 404.
+func expectRefusalDuringShutdown(t *testing.T, recorded string) {
+	own, stop, err := apiservertest.Launch(apiserver.Options{Flags: []string{"--shutdown-send-retry-after=true"}})
+	check(err)
+	defer stop()
+	// The server waits for an upload that does not end.
+	upload, sender := io.Pipe()
+	defer sender.Close()
+	slow := httptest.NewRequest("POST", jobs(t), upload)
+	slow.Header.Set("Content-Type", "application/json")
+	slow.Header.Set("User-Agent", "ptah-manager")
+	go func() {
+		defer func() { _ = recover() }() // The proxy aborts a request by panicking.
+		apiservertest.Handler(own, "").ServeHTTP(httptest.NewRecorder(), slow)
+	}()
+	// This exceeds every buffer on the way, so the server has begun to read.
+	must(sender.Write(bytes.Repeat([]byte(" "), 2<<20)))
+	check(syscall.Kill(own.PID(), syscall.SIGTERM))
+	a := newAttempt(t, "create", "new")
+	a.server, a.user = own, ""
+	var answer *httptest.ResponseRecorder
+	await(t, "a refusal", func() bool {
+		answer = a.send("")
+		return answer.Code != http.StatusNotFound
+	})
+	if got := answerOf(answer); got != recorded {
+		t.Errorf("the server answers\n%s\nbut refusals.tsv has\n%s", got, recorded)
+	}
+}
+
 func TestRefusalsAreAsRecorded(t *testing.T) {
 	for line := range strings.Lines(string(must(os.ReadFile("../../../../sim/apiserver/refusals.tsv")))) {
 		row := strings.SplitN(strings.TrimSpace(line), "\t", 3)
 		if line[0] == '#' || row[0] == "not-sent" { // See TestCreateWithoutAConnectionIsRetried.
+			continue
+		}
+		if row[0] == "draining" {
+			t.Run(row[0], func(t *testing.T) { expectRefusalDuringShutdown(t, row[2]) })
 			continue
 		}
 		for _, verb := range map[string][]string{"create": {"create"}, "any": {"create", "patch"}}[row[1]] {
