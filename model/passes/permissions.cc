@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/errors.h"
+#include "lifecycle/api/watched_kinds.h"
 #include "sim/apiserver/api_errors.h"
 #include "sim/rbac/rbac.h"
 
@@ -76,6 +77,12 @@ absl::Status Authorize(const api::CallBody& call, const api::Configuration& conf
     return RequirePermission(rbac, "get", {"Pod", "", "pods/log"}, log->namespace_, log->pod);
   if (const auto* event = std::get_if<api::EventCall>(&call))
     return RequirePermission(rbac, "create", {"Event", "", "events"}, event->about.namespace_);
+  return absl::OkStatus();
+}
+
+absl::Status AuthorizeWatches(const sim::Rbac& rbac) {
+  for (const api::WatchedKind& watched : api::kWatchedKinds)
+    RETURN_IF_ERROR(RequireInformer(rbac, watched.kind));
   return absl::OkStatus();
 }
 

@@ -10,6 +10,7 @@
 #include "lifecycle/api/admission.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/env.h"
+#include "sim/rbac/rbac.h"
 
 namespace model {
 
@@ -17,6 +18,9 @@ namespace model {
 // configuration to make this call. A cached read needs the permissions of an informer.
 absl::Status Authorize(const lifecycle::api::CallBody& call,
                        const lifecycle::api::Configuration& configuration = {});
+
+// Returns the 403 for the first watched kind whose informer `rbac` does not allow.
+absl::Status AuthorizeWatches(const sim::Rbac& rbac);
 
 // A reader whose reads fail unless they are authorized.
 class AuthorizedReader final : public lifecycle::api::DirectReader {

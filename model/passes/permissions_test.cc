@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/state/world.h"
 
@@ -47,6 +49,32 @@ TEST(PermissionsTest, AWriteNeedsItsVerbSubresourceAndNamespace) {
 TEST(PermissionsTest, ACachedReadNeedsAWatch) {
   EXPECT_TRUE(Authorize(api::ListCall{api::Kind::kPod, "shop"}).ok());
   EXPECT_FALSE(Authorize(api::ListCall{api::Kind::kPod, "shop", api::Freshness::kCached}).ok());
+}
+
+// Lets the manager list everything, and watch its own kinds and `resources`.
+sim::Rbac RoleThatWatches(const std::string& resources) {
+  return sim::Rbac::Parse(R"(
+kind: ClusterRoleBinding
+metadata: {name: b}
+roleRef: {kind: ClusterRole, name: r}
+subjects: [{kind: ServiceAccount, name: ptah-operator, namespace: ptah-system}]
+---
+kind: ClusterRole
+metadata: {name: r}
+rules:
+  - {apiGroups: ["*"], resources: ["*"], verbs: [list]}
+  - {apiGroups: [operator.ptah.run], resources: ["*"], verbs: [watch]}
+  - {apiGroups: ["*"], verbs: [watch], resources: )" +
+                          resources + "}")
+      .value();
+}
+
+TEST(PermissionsTest, EachWatchedKindNeedsAWatch) {
+  EXPECT_EQ(AuthorizeWatches(sim::ShippedRbac({})), absl::OkStatus());
+  EXPECT_EQ(AuthorizeWatches(RoleThatWatches("[jobs, configmaps]")), absl::OkStatus());
+  EXPECT_EQ(AuthorizeWatches(RoleThatWatches("[configmaps]")).message(),
+            "rbac.yaml does not allow \"watch\" on Job (jobs)");
+  EXPECT_FALSE(AuthorizeWatches(RoleThatWatches("[jobs]")).ok());
 }
 
 TEST(PermissionsTest, TheWebhookHasTheManagersPermissions) {

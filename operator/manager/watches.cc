@@ -6,6 +6,7 @@
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/api/watched_kinds.h"
 
 namespace ptah::manager {
 namespace {
@@ -93,14 +94,10 @@ void AddDependents(const api::Key& key, const runtime::Cache& cache, std::set<ap
 }  // namespace
 
 std::vector<kube::Collection> WatchedCollections() {
-  return {{Kind::kPtahSchema},
-          {Kind::kPtahMigration},
-          {Kind::kPtahSchemaApproval},
-          {Kind::kPtahMigrationApproval},
-          {Kind::kPtahMigrationRunAcknowledgment},
-          {Kind::kPtahRealm},
-          {.kind = Kind::kJob, .identity_only = true},
-          {.kind = Kind::kConfigMap, .identity_only = true}};
+  std::vector<kube::Collection> collections;
+  for (const auto& [kind, is_cached] : api::kWatchedKinds)
+    collections.push_back({.kind = kind, .identity_only = !is_cached});
+  return collections;
 }
 
 bool IsCached(Kind kind) {
