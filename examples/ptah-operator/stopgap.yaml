@@ -48,6 +48,20 @@ invariant:
     [o.?status.activeOperation.leaseEpoch, o.?status.pendingObservation.leaseEpoch, o.?status.pendingLockRelease.leaseEpoch] ||
     o.?status.activeOperation.type.orValue("") in ["Plan", "Apply"] && !has(o.status.activeOperation.admissionSnapshot))
 
+rules:
+  # A rule cannot name one status patch, so the first fault stands for that of `dispatchStarted`.
+  - match:
+      check: [state, omitted, kept, late]
+      fault:
+        - {kind: [crash, lost-response], verb: patch, object: PtahMigration}
+        - {kind: [lost-response], verb: create, object: Job}
+      state:
+        - >-
+          PtahMigration: has(object.status.unresolvedRun) &&
+          externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 0
+    action: ignore
+    reason: From the mark to the response to the Job's create, a migration's outcome may be unknown.
+
 workloads:
   migration:
     apply: [workload/migration.yaml]

@@ -155,3 +155,15 @@ def test_the_real_operator_is_ready_in_each_workload(real):
     output = real.run(0, "check")
     assert "vacuous" not in output
     assert "skipped" not in output
+
+
+@pytest.mark.nightly(stage="try")
+@pytest.mark.installs("full-test")
+def test_the_real_operator_survives_a_crash_from_the_claim_to_the_release(real):
+    output = real.run(
+        0, "try", "--workload=migration", "--faults=crash,lost-response",
+        '--focus=objects.exists(o, o.?status.activeOperation.type.orValue("") == "Apply"'
+        " || o.?status.pendingLockRelease.hasValue())",
+        "--focus=PtahMigration: oldObject != null"
+        " && oldObject.?status.pendingLockRelease.hasValue()")
+    assert "verdict: no bugs" in output
