@@ -239,10 +239,12 @@ func TestACompanionThatFailsInARunIsNamed(t *testing.T) {
 	}
 }
 
-func TestAHookMustNotChangeTheDependency(t *testing.T) {
-	q := installing(t, "", deploymentWith("operator", plainOperator),
-		"{apiVersion: v1, kind: Service, metadata: {name: api}, spec: {ports: [{port: 80}]}}",
-		hookJob("register", hookAnnotations("post-install", 0), "", "", `curl -sf -H 'Content-Type: application/json' -d '{}' http://api/users`))
-	q.Campaign.RestApi = &protocol.RestApi{}
-	reused(t).refuses(t, q, "the hook Job/register has changed the dependency or a stub")
+func TestAJobOfTheBundleMustNotChangeTheDependency(t *testing.T) {
+	for _, annotations := range []string{hookAnnotations("post-install", 0), ""} {
+		q := installing(t, "", deploymentWith("operator", plainOperator),
+			"{apiVersion: v1, kind: Service, metadata: {name: api}, spec: {ports: [{port: 80}]}}",
+			hookJob("register", annotations, "", "", `curl -sf -H 'Content-Type: application/json' -d '{}' http://api/users`))
+		q.Campaign.RestApi = &protocol.RestApi{}
+		reused(t).refuses(t, q, "the dependency or a stub has changed while the bundle's Job/register ran")
+	}
 }

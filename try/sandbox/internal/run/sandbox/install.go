@@ -86,7 +86,7 @@ func (in *installer) takeSteps() error {
 	steps := []func() error{
 		func() error { return in.runHooks(manifest.PreInstall) },
 		in.createObjects,
-		func() error { return in.await(in.workloads...) },
+		func() error { return in.awaitWithoutEffects(in.workloads...) },
 		func() error { return in.runHooks(manifest.PostInstall) },
 		in.awaitQuiet,
 		in.stopController,
@@ -173,15 +173,26 @@ func (in *installer) runHook(m *manifest.Manifest) error {
 	if !install.RunsToCompletion(stored) {
 		return nil
 	}
-	before := in.run.state.External
-	if err := cmp.Or(in.aggregateRoles(), in.await(&awaited{manifest: m, uid: stored.GetUID()})); err != nil {
+	if err := in.aggregateRoles(); err != nil {
 		return err
 	}
-	if in.run.stubs.RecordChange(); in.run.state.External != before {
-		return protocol.InputErrorf("the hook %s has changed the dependency or a stub, which start each run afresh; "+
-			"add it to `install.skip`, and make that change at their start, as with `postgres.setup`", m.Title())
+	return in.awaitWithoutEffects(&awaited{manifest: m, uid: stored.GetUID()})
+}
+
+// awaitWithoutEffects is like await, but refuses a change of the external state if a Job may have made it. Unlike a
+// companion, that Job would not make it again in a run.
+func (in *installer) awaitWithoutEffects(all ...*awaited) error {
+	before := in.run.state.External
+	if err := in.await(all...); err != nil {
+		return err
 	}
-	return nil
+	in.run.stubs.RecordChange()
+	at := slices.IndexFunc(all, func(a *awaited) bool { return install.RunsToCompletion(a.manifest.Object) })
+	if at < 0 || in.run.state.External == before {
+		return nil
+	}
+	return protocol.InputErrorf("the dependency or a stub has changed while the bundle's %s ran, but starts each run afresh; "+
+		"add it to `install.skip`, and make that change at the start, as with `postgres.setup`", all[at].manifest.Title())
 }
 
 // deleteHook waits until a hook and its Pods are gone.

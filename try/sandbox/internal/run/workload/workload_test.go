@@ -12,6 +12,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/manifest"
 	"stopgap.dev/sandbox/internal/testing/fake"
 )
 
