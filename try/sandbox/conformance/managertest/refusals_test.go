@@ -49,7 +49,7 @@ func (a *attempt) send(query string) *httptest.ResponseRecorder {
 	}
 	q, w := httptest.NewRequest(method, path+query, bytes.NewReader(must(json.Marshal(body)))), httptest.NewRecorder()
 	q.Header.Set("Content-Type", contentType(method))
-	q.Header.Set("User-Agent", "ptah-manager") // A stopping server still answers its own.
+	q.Header.Set("User-Agent", "manager") // A stopping server still answers its own.
 	apiservertest.Handler(a.server, a.user).ServeHTTP(w, q)
 	return w
 }
@@ -203,7 +203,7 @@ func expectRefusalDuringShutdown(t *testing.T, recorded string) {
 	defer sender.Close()
 	slow := httptest.NewRequest("POST", jobs(t), upload)
 	slow.Header.Set("Content-Type", "application/json")
-	slow.Header.Set("User-Agent", "ptah-manager")
+	slow.Header.Set("User-Agent", "manager")
 	go func() {
 		defer func() { _ = recover() }() // The proxy aborts a request by panicking.
 		apiservertest.Handler(own, "").ServeHTTP(httptest.NewRecorder(), slow)
