@@ -164,6 +164,13 @@ def test_one_directory_of_another_user_is_named(project):
     assert "image/data belongs to 65534:65534" in project.stopgap(2, "check", config)
 
 
+@pytest.mark.installs("full-test")
+def test_make_image_copies_the_loader_of_a_program_without_libraries(directory):
+    subprocess.run([TREE / "tools/make_image", directory, TREE / ".stopgap/kubectl/bin/kubectl"],
+                   check=True)
+    assert (directory / "lib64/ld-linux-x86-64.so.2").is_file()
+
+
 def test_make_image_moves_a_library_to_where_the_loader_finds_it(project):
     libraries = subprocess.check_output(["ldd", "/bin/sh"], text=True)
     shutil.copy(re.search(r"/\S*/libc\.so\.6", libraries)[0], project.directory)

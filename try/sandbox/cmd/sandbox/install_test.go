@@ -205,10 +205,23 @@ func TestTheControllerWritesDuringAnInstallOnlyIfThatIsStuck(t *testing.T) {
 		opened := c.open(t, installing(t, settings,
 			deploymentWith("operator", plainOperator),
 			deploymentWith("agent", "containers: [{"+shell("main", "sleep infinity")+source+"}]"),
-			hookJob("check", hookAnnotations("post-install", 0), "", "", "true")))
+			hookJob("check", hookAnnotations("post-install", 0), "", "", "sleep 100")))
 		expectEqual(t, "whether the controller has written", find(c.initialObjects(t), "/settings").GetName() != "", isNeeded)
 		expectEqual(t, "whether the report says so", len(opened.Limits) > 0, isNeeded)
 	}
+}
+
+func TestAHookThatGivesUpOnTheControllerGetsASecondAttempt(t *testing.T) {
+	c := reused(t)
+	opened := c.open(t, installing(t, post("configmaps", "{metadata: {name: settings}}"), deploymentWith("operator", plainOperator),
+		hookJob("check", hookAnnotations("post-install", 0), ", serviceAccountName: operator", "",
+			`kube GET $core/configmaps/settings | grep -q '"uid"'`)))
+	expectEqual(t, "the number of notes", len(opened.Limits), 1)
+	log, err := os.ReadFile(filepath.Join(c.dir, "logs", c.script(t, c.start, nil, "").ended.Log))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectContains(t, "the log", string(log), "[install] Job/check has run under the ServiceAccount operator")
 }
 
 func TestAFailedInstallNamesItsCause(t *testing.T) {
@@ -219,6 +232,7 @@ func TestAFailedInstallNamesItsCause(t *testing.T) {
 		deploymentWith("agent", "initContainers: [{"+shell("verify", "echo too old; exit 1")+"}], containers: [{name: a, image: a}]"): "its init container verify " +
 			"exited with code 1; its last line: too old",
 		deploymentWith("agent", "containers: [{"+shell("main", "")+", envFrom: [{secretRef: {name: licence}}]}]"): "licence",
+		deploymentWith("agent", "containers: [{name: main, image: tools, args: [start]}]"):                        "the image tools may need an `entrypoint`",
 		deploymentWith("agent", "serviceAccountName: absent, containers: [{"+shell("main", "")+"}]"):              "the ServiceAccount absent does not exist",
 	} {
 		reused(t).refuses(t, installing(t, "", operator, document), want)

@@ -58,15 +58,21 @@ func MakesPods(o *unstructured.Unstructured) bool {
 	}, o.GroupVersionKind().GroupKind().String())
 }
 
-// ImagesOf returns the image of each container of a Pod, or of a workload's template.
-func ImagesOf(o *unstructured.Unstructured) (names []string) {
+// PodSpecOf returns the spec of a Pod or of a workload's template, without copying it. It may be nil.
+func PodSpecOf(o *unstructured.Unstructured) map[string]any {
 	path := []string{"spec", "template", "spec"}
 	if o.GetKind() == "Pod" {
 		path = []string{"spec"}
 	}
+	value, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
+	spec, _ := value.(map[string]any)
+	return spec
+}
+
+// ImagesOf returns the image of each container in PodSpecOf.
+func ImagesOf(o *unstructured.Unstructured) (names []string) {
 	for _, key := range []string{"initContainers", "containers"} {
-		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, append(path, key)...)
-		containers, _ := value.([]any)
+		containers, _ := PodSpecOf(o)[key].([]any)
 		for _, container := range containers {
 			fields, _ := container.(map[string]any)
 			name, _ := fields["image"].(string)

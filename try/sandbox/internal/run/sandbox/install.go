@@ -35,6 +35,9 @@ type installer struct {
 	controller controllerState
 }
 
+// errNeedsWrites ends an attempt that may have failed because the controller's writes were blocked.
+var errNeedsWrites = errors.New("the install may need the controller's writes")
+
 // install leaves the cluster as the bundle's programs have left it, and hides their objects.
 func (u *setUp) install() (err error) {
 	s := u.sandbox
@@ -58,8 +61,13 @@ func (u *setUp) install() (err error) {
 	}
 	err = in.takeSteps()
 	in.run.end()
-	if err != nil {
+	if err != nil && in.controller.wasBlocked {
+		return errNeedsWrites
+	} else if err != nil {
 		return in.run.withLog(err)
+	}
+	if u.permitsWrites {
+		s.installNotes = append(s.installNotes, "the install seems stuck without the controller's writes, so no fault hits those of its first start")
 	}
 	if err := cmp.Or(s.kubelet.KeepInstalled(), in.hideInstalled()); err != nil {
 		return err

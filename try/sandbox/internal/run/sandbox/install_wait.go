@@ -11,6 +11,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/observe/health"
 	"stopgap.dev/sandbox/internal/observe/journal"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -39,11 +40,10 @@ type controllerState struct {
 type controllerPhase int
 
 const (
-	absent     controllerPhase = iota
-	created                    // its Deployments exist
-	adopted                    // their Pods are hidden
-	restricted                 // it runs, but may only install a certificate
-	unrestricted
+	absent  controllerPhase = iota
+	created                 // its Deployments exist
+	adopted                 // their Pods are hidden
+	started
 )
 
 // awaited is a hook or another workload of the bundle.
@@ -51,7 +51,7 @@ type awaited struct {
 	manifest      *manifest.Manifest
 	uid           types.UID
 	progress      install.Progress
-	isIndependent bool   // it was done before the controller started
+	isIndependent bool // it was done before the controller started
 	stuck         health.StuckPods
 	obstacle      string // the last one that is no stuck Pod, such as a probe that fails
 }
@@ -74,10 +74,17 @@ func (in *installer) await(all ...*awaited) error {
 	if at := slices.IndexFunc(all, is(install.Failed)); at >= 0 {
 		return in.notInstalled(all[at], "has failed")
 	}
-	if at := slices.IndexFunc(all, is(install.Waiting)); at >= 0 && err == nil {
+	if err != nil {
+		return err
+	}
+	if at := slices.IndexFunc(all, is(install.Waiting)); at >= 0 {
 		return in.notInstalled(all[at], fmt.Sprintf("is not ready after %d minutes", installLimit/time.Minute))
 	}
-	return err
+	for _, one := range all {
+		line := fmt.Sprintf("[install] %s has run under the ServiceAccount %s", one.manifest.Title(), install.AccountOf(one.manifest.Object))
+		in.sandbox.installLog = append(in.sandbox.installLog, line)
+	}
+	return nil
 }
 
 // follow updates the progress of a workload. A Job may be deleted as soon as it has ended.
@@ -89,7 +96,7 @@ func (in *installer) follow(a *awaited) {
 		return
 	}
 	a.progress = install.ProgressOf(objects[at])
-	if in.controller.phase < restricted {
+	if in.controller.phase < started {
 		a.isIndependent = a.progress == install.Done
 	}
 	if a.progress == install.Done {
@@ -124,6 +131,11 @@ func (in *installer) notInstalled(a *awaited, outcome string) error {
 	}
 	if replicas := in.run.replicas.All(); len(replicas) > 0 && replicas[0].Process.Exited() {
 		message += fmt.Sprintf("\n  the controller has exited with code %d: %s", replicas[0].Process.ExitCode(), replicas[0].Output.LastLine())
+	}
+	for _, name := range install.ImagesWithoutCommand(a.manifest.Object) {
+		if from := image.Match(in.request.Images, name); from != nil && len(from.Entrypoint)+len(from.Arguments) == 0 {
+			message += "\n  its container has no `command`, so the image " + from.Name + " may need an `entrypoint`"
+		}
 	}
 	for _, note := range in.sandbox.installNotes {
 		message += "\n  " + note
@@ -190,10 +202,8 @@ func (in *installer) help() error {
 	if mayStart && !s.pods.ArePending(s.snapshots.Objects()) {
 		return in.startController()
 	}
-	if c.phase == restricted && c.wasBlocked {
-		c.phase = unrestricted
-		s.installNotes = append(s.installNotes, "the install needs the controller's writes, so no fault hits those of its first start")
-		return in.run.replicas.RestartNow(in.run.replicas.All()[0])
+	if c.wasBlocked && len(install.MissingSecrets(s.snapshots.Objects())) > 0 { // it may be about to create them
+		return errNeedsWrites
 	}
 	if hasFilled, err := in.fillUnprovided(); hasFilled || err != nil || !mayStart {
 		return err
@@ -226,7 +236,7 @@ func (in *installer) startController() error {
 	if err := in.adoptController(); err != nil || in.controller.phase > adopted || len(in.run.request.Command) == 0 {
 		return err
 	}
-	in.controller.phase, in.controller.found, in.lastStep = restricted, in.sandbox.snapshots.ByKey(), in.run.Now()
+	in.controller.phase, in.controller.found, in.lastStep = started, in.sandbox.snapshots.ByKey(), in.run.Now()
 	return in.run.replicas.Add()
 }
 
@@ -251,7 +261,7 @@ func (in *installer) stopController() error {
 
 // permits implements runOptions.onlyWrites. The first run must make the controller's writes, where faults can hit them.
 func (in *installer) permits(resource, namespace, name string) bool {
-	isPermitted := in.controller.phase == unrestricted || in.sandbox.bootstrap.InstallsCertificate(resource, namespace, name)
+	isPermitted := in.permitsWrites || in.sandbox.bootstrap.InstallsCertificate(resource, namespace, name)
 	in.controller.wasBlocked = in.controller.wasBlocked || !isPermitted
 	return isPermitted
 }

@@ -194,6 +194,11 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
 	r.startWatchdog()
 	r.attachKubelet()
+	if r.isReference() {
+		for _, line := range s.installLog {
+			r.log.add(line)
+		}
+	}
 	if isNewWorld := state.Origin == nil; isNewWorld {
 		if err := r.startCompanions(); err != nil {
 			r.watchdog.Stop()

@@ -112,6 +112,7 @@ type campaign struct {
 	companions   companions
 	backends     []*unstructured.Unstructured // see controllers.Options.Backends
 	installNotes []string                     // for limits
+	installLog   []string                     // begins the log of each reference run
 
 	explained map[string][]*protocol.Unreachable // see explain
 

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -41,10 +42,24 @@ type setUp struct {
 	objects  []*manifest.Manifest // the initial ones, with their Namespaces
 
 	customKinds map[schema.GroupKind]controllers.Kind // of the built-in controllers; an install may add some
+
+	permitsWrites bool // of the controller, during the install
 }
 
 // open validates the input, creates the initial snapshot and sends Opened, unless it returns an error.
 func open(s *sandbox, q *protocol.OpenRequest) error {
+	err := (&setUp{sandbox: s, request: q, campaign: q.Campaign}).attempt()
+	if !errors.Is(err, errNeedsWrites) {
+		return err
+	}
+	if err := s.returnToBaseline(q); err != nil {
+		return err
+	}
+	return (&setUp{sandbox: s, request: q, campaign: q.Campaign, permitsWrites: true}).attempt()
+}
+
+func (u *setUp) attempt() error {
+	s, q := u.sandbox, u.request
 	for name, value := range q.Environment {
 		os.Setenv(name, value)
 	}
@@ -52,7 +67,6 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
 		return fmt.Errorf("entering the working directory: %w", err)
 	}
-	u := &setUp{sandbox: s, request: q, campaign: q.Campaign}
 	phases := []func() error{
 		u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.prepareCluster, u.install, u.planWorkload, u.populate,
 		u.admitLate, u.saveInitial,
