@@ -22,6 +22,7 @@ func podSpecOf(o *unstructured.Unstructured) (spec core.PodSpec) {
 // AccountOf returns the name of a workload's ServiceAccount.
 func AccountOf(o *unstructured.Unstructured) string {
 	spec := podSpecOf(o)
+	//lint:ignore SA1019 Charts still write this field.
 	return cmp.Or(spec.ServiceAccountName, spec.DeprecatedServiceAccount, "default")
 }
 
