@@ -1526,7 +1526,13 @@ type Step struct {
 	//	*Step_Advance
 	//	*Step_Expect
 	//	*Step_Run
-	Action        isStep_Action `protobuf_oneof:"action"`
+	//	*Step_Upgrade
+	Action isStep_Action `protobuf_oneof:"action"`
+	// A CEL expression, as in `expect`. The step is applied as soon as it holds, without waiting for
+	// convergence, for example while a Job runs.
+	When *string `protobuf:"bytes,8,opt,name=when" json:"when,omitempty"`
+	// What `delete` does to the object's dependents, as `kubectl delete --cascade`.
+	Propagation   *string `protobuf:"bytes,9,opt,name=propagation" json:"propagation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1622,6 +1628,29 @@ func (x *Step) GetRun() *Client {
 	return nil
 }
 
+func (x *Step) GetUpgrade() bool {
+	if x != nil {
+		if x, ok := x.Action.(*Step_Upgrade); ok {
+			return x.Upgrade
+		}
+	}
+	return false
+}
+
+func (x *Step) GetWhen() string {
+	if x != nil && x.When != nil {
+		return *x.When
+	}
+	return ""
+}
+
+func (x *Step) GetPropagation() string {
+	if x != nil && x.Propagation != nil {
+		return *x.Propagation
+	}
+	return ""
+}
+
 type isStep_Action interface {
 	isStep_Action()
 }
@@ -1659,6 +1688,11 @@ type Step_Run struct {
 	Run *Client `protobuf:"bytes,6,opt,name=run,oneof"`
 }
 
+type Step_Upgrade struct {
+	// Replaces the controller's old version, which is `upgrade-from`. All runs then start with that.
+	Upgrade bool `protobuf:"varint,7,opt,name=upgrade,oneof"`
+}
+
 func (*Step_Apply) isStep_Action() {}
 
 func (*Step_Patch) isStep_Action() {}
@@ -1670,6 +1704,8 @@ func (*Step_Advance) isStep_Action() {}
 func (*Step_Expect) isStep_Action() {}
 
 func (*Step_Run) isStep_Action() {}
+
+func (*Step_Upgrade) isStep_Action() {}
 
 // A change to one object.
 type Patch struct {
@@ -2194,14 +2230,19 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06source\"@\n" +
 	"\x06Client\x12 \n" +
 	"\acommand\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\acommand\x12\x14\n" +
-	"\x05image\x18\x02 \x01(\tR\x05image\"\x84\x02\n" +
+	"\x05image\x18\x02 \x01(\tR\x05image\"\xfc\x02\n" +
 	"\x04Step\x12\x1e\n" +
 	"\x05apply\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x05apply\x12*\n" +
 	"\x05patch\x18\x02 \x01(\v2\x12.try_.config.PatchH\x00R\x05patch\x126\n" +
 	"\x06delete\x18\x03 \x01(\tB\x1c\x82\xb5\x18\x18B\x16^[^/]+/[^/]+(/[^/]+)?$H\x00R\x06delete\x12+\n" +
 	"\aadvance\x18\x04 \x01(\tB\x0f\x82\xb5\x18\vZ\x021sb\x058784hH\x00R\aadvance\x12\x18\n" +
 	"\x06expect\x18\x05 \x01(\tH\x00R\x06expect\x12'\n" +
-	"\x03run\x18\x06 \x01(\v2\x13.try_.config.ClientH\x00R\x03runB\b\n" +
+	"\x03run\x18\x06 \x01(\v2\x13.try_.config.ClientH\x00R\x03run\x12\x1a\n" +
+	"\aupgrade\x18\a \x01(\bH\x00R\aupgrade\x12\x12\n" +
+	"\x04when\x18\b \x01(\tR\x04when\x12F\n" +
+	"\vpropagation\x18\t \x01(\tB$\x82\xb5\x18 R\n" +
+	"backgroundR\n" +
+	"foregroundR\x06orphanR\vpropagationB\b\n" +
 	"\x06action\"\x87\x01\n" +
 	"\x05Patch\x126\n" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
@@ -2311,6 +2352,7 @@ func file_try_config_campaign_proto_init() {
 		(*Step_Advance)(nil),
 		(*Step_Expect)(nil),
 		(*Step_Run)(nil),
+		(*Step_Upgrade)(nil),
 	}
 	file_try_config_campaign_proto_msgTypes[12].OneofWrappers = []any{
 		(*Patch_Merge)(nil),

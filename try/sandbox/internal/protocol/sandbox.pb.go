@@ -46,6 +46,9 @@ const (
 	Trigger_WHILE_IDLE        Trigger_Moment = 3
 	Trigger_AFTER_CONVERGENCE Trigger_Moment = 4 // At the convergence point after `step`, before the next step.
 	Trigger_BEFORE_STEP       Trigger_Moment = 5 // Just before `step` is applied. For step 0, that is the START.
+	Trigger_AT_RESTART        Trigger_Moment = 6 // After an earlier fault has stopped the controller, before it starts.
+	// When the controller waits because of the fault before this one, in `step`.
+	Trigger_WHILE_HELD_UP Trigger_Moment = 7
 )
 
 // Enum value maps for Trigger_Moment.
@@ -57,6 +60,8 @@ var (
 		3: "WHILE_IDLE",
 		4: "AFTER_CONVERGENCE",
 		5: "BEFORE_STEP",
+		6: "AT_RESTART",
+		7: "WHILE_HELD_UP",
 	}
 	Trigger_Moment_value = map[string]int32{
 		"START":             0,
@@ -65,6 +70,8 @@ var (
 		"WHILE_IDLE":        3,
 		"AFTER_CONVERGENCE": 4,
 		"BEFORE_STEP":       5,
+		"AT_RESTART":        6,
+		"WHILE_HELD_UP":     7,
 	}
 )
 
@@ -144,7 +151,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type Unreachable_Protocol int32
@@ -196,7 +203,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Obstacle_Kind int32
@@ -254,7 +261,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -307,7 +314,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Streak_End int32
@@ -356,7 +363,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type Ended_Reason int32
@@ -364,7 +371,6 @@ type Ended_Reason int32
 const (
 	Ended_UNSPECIFIED Ended_Reason = 0
 	Ended_FINISHED    Ended_Reason = 1 // The system converged, and no further workload step can be applied.
-	Ended_TERMINATED  Ended_Reason = 2 // A shutdown fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
 	Ended_CUT         Ended_Reason = 5 // The system converged. The fault omits the later steps.
@@ -375,7 +381,6 @@ var (
 	Ended_Reason_name = map[int32]string{
 		0: "UNSPECIFIED",
 		1: "FINISHED",
-		2: "TERMINATED",
 		3: "EXITED",
 		4: "TIMEOUT",
 		5: "CUT",
@@ -383,7 +388,6 @@ var (
 	Ended_Reason_value = map[string]int32{
 		"UNSPECIFIED": 0,
 		"FINISHED":    1,
-		"TERMINATED":  2,
 		"EXITED":      3,
 		"TIMEOUT":     4,
 		"CUT":         5,
@@ -414,7 +418,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type Failure_Source int32
@@ -473,7 +477,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
 }
 
 type Facts_Field_Type int32
@@ -522,7 +526,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57, 0, 0}
 }
 
 type Request struct {
@@ -1207,15 +1211,16 @@ func (x *OpenRequest) GetImages() []*FetchedImage {
 	return nil
 }
 
-// Restores a snapshot, starts the controller, and applies each remaining workload step once the
-// system has converged. A controller that exits is restarted with a kubelet's back-off.
+// Restores Opened.snapshot, starts the controller, and applies each workload step once the system
+// has converged. A controller that exits is restarted with a kubelet's back-off.
 type RunRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot    string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Command     []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
-	Environment map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
-	Fault       *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
-	TimeoutMs   int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // Real time allowed for reaching each convergence point.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Command []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
+	// If set, this runs instead of `command` until the action "upgrade" or a Step.upgrade.
+	OldCommand  []string          `protobuf:"bytes,1,rep,name=old_command,json=oldCommand,proto3" json:"old_command,omitempty"`
+	Environment map[string]string `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
+	Faults      []*Fault          `protobuf:"bytes,4,rep,name=faults,proto3" json:"faults,omitempty"`                                                                                     // Each trigger is armed once the fault before it has begun.
+	TimeoutMs   int64             `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`                                                             // Real time allowed for reaching each convergence point.
 	// Decides the random numbers of all programs, and the API server's generated values. On the
 	// virtual clock, equal requests give equal runs.
 	Seed uint64 `protobuf:"varint,6,opt,name=seed,proto3" json:"seed,omitempty"`
@@ -1236,9 +1241,6 @@ type RunRequest struct {
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
 	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
 	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
-	// Delete the controller's Pods at the start, and create their successors. Otherwise only their
-	// containers restart.
-	ReplacesPod bool `protobuf:"varint,14,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
 	// The resourceVersions and the seconds to skip at the start.
 	SkippedVersions uint32 `protobuf:"varint,21,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
 	SkippedSeconds  uint32 `protobuf:"varint,22,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
@@ -1283,16 +1285,16 @@ func (*RunRequest) Descriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *RunRequest) GetSnapshot() string {
-	if x != nil {
-		return x.Snapshot
-	}
-	return ""
-}
-
 func (x *RunRequest) GetCommand() []string {
 	if x != nil {
 		return x.Command
+	}
+	return nil
+}
+
+func (x *RunRequest) GetOldCommand() []string {
+	if x != nil {
+		return x.OldCommand
 	}
 	return nil
 }
@@ -1304,9 +1306,9 @@ func (x *RunRequest) GetEnvironment() map[string]string {
 	return nil
 }
 
-func (x *RunRequest) GetFault() *Fault {
+func (x *RunRequest) GetFaults() []*Fault {
 	if x != nil {
-		return x.Fault
+		return x.Faults
 	}
 	return nil
 }
@@ -1363,13 +1365,6 @@ func (x *RunRequest) GetAvoidsLongJumps() bool {
 func (x *RunRequest) GetWithoutController() bool {
 	if x != nil {
 		return x.WithoutController
-	}
-	return false
-}
-
-func (x *RunRequest) GetReplacesPod() bool {
-	if x != nil {
-		return x.ReplacesPod
 	}
 	return false
 }
@@ -1621,8 +1616,8 @@ func (x *Paused) GetKubeconfig() string {
 	return ""
 }
 
-// Identifies a write independently of the order of unrelated writes. The sandbox injects faults
-// only at the controller's writes, but a crash can follow the write of any writer.
+// Identifies a write independently of the order of unrelated writes. A fault can precede only a
+// write of the controller, but can follow that of any writer.
 type WriteTarget struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	By          WriteRecord_Writer     `protobuf:"varint,1,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
@@ -1633,7 +1628,8 @@ type WriteTarget struct {
 	Name        string                 `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`           // Matched against generateName if the request has no name.
 	Subresource string                 `protobuf:"bytes,7,opt,name=subresource,proto3" json:"subresource,omitempty"`
 	Step        int32                  `protobuf:"varint,8,opt,name=step,proto3" json:"step,omitempty"` // As WriteRecord.step.
-	// Counts the matching writes of this run and step that have WriteRecord.changed set, from 1.
+	// Counts the matching writes of this step that have WriteRecord.changed set, from 1 at the latest
+	// of Ended.starts. With 0, it is the next match, even if that changes nothing.
 	Occurrence uint32 `protobuf:"varint,9,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
 	// For reports: what a later occurrence changes, such as "Ready=True", if no earlier occurrence
 	// changes the same. Schedules omit it.
@@ -1758,12 +1754,13 @@ type Fault struct {
 	// The kind whose reads or watches are affected: "apps/StatefulSet", or "/Pod" for the core
 	// group. Empty means all kinds.
 	GroupKind string `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"`
-	// An earlier snapshot that the API server can serve in this run. Schedules omit it.
-	Snapshot   string `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Code       uint32 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // An HTTP status.
-	Seconds    uint32 `protobuf:"varint,6,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Steps      uint32 `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                            // The number of workload steps that the action applies.
-	StepLabels string `protobuf:"bytes,8,opt,name=step_labels,json=stepLabels,proto3" json:"step_labels,omitempty"` // Describes those steps for reports. Schedules omit it.
+	// The number of this run's WriteRecords that a stale state has. Only an exact replay uses that of
+	// a schedule.
+	StaleWrites uint32 `protobuf:"varint,4,opt,name=stale_writes,json=staleWrites,proto3" json:"stale_writes,omitempty"`
+	Code        uint32 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`                              // An HTTP status.
+	Seconds     uint32 `protobuf:"varint,6,opt,name=seconds,proto3" json:"seconds,omitempty"`                        // For a crash, the time that the clock skips before the restart.
+	Steps       uint32 `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                            // The number of workload steps that the action applies.
+	StepLabels  string `protobuf:"bytes,8,opt,name=step_labels,json=stepLabels,proto3" json:"step_labels,omitempty"` // Describes those steps for reports. Schedules omit it.
 	// Seeds the order of requests, responses, watch events and threads. With 0, events precede
 	// responses, and responses precede requests.
 	Order            uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
@@ -1776,11 +1773,11 @@ type Fault struct {
 	OutlastsPods bool   `protobuf:"varint,17,opt,name=outlasts_pods,json=outlastsPods,proto3" json:"outlasts_pods,omitempty"`
 	Pod          string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex     uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
-	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers, or an init container.
+	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // A container of that Pod that runs an image, or an init container.
 	Image        string `protobuf:"bytes,18,opt,name=image,proto3" json:"image,omitempty"`                        // The image of one of that Pod's containers, which never starts.
-	// A fault of the cluster that the same run injects earlier. Its trigger has no write, and it has
-	// no background of its own.
-	Background    *Fault `protobuf:"bytes,16,opt,name=background,proto3" json:"background,omitempty"`
+	// After a crash, the controller's Pods are deleted and get successors. Otherwise only their
+	// containers restart. A shutdown and an upgrade always replace them.
+	ReplacesPod   bool `protobuf:"varint,16,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1836,11 +1833,11 @@ func (x *Fault) GetGroupKind() string {
 	return ""
 }
 
-func (x *Fault) GetSnapshot() string {
+func (x *Fault) GetStaleWrites() uint32 {
 	if x != nil {
-		return x.Snapshot
+		return x.StaleWrites
 	}
-	return ""
+	return 0
 }
 
 func (x *Fault) GetCode() uint32 {
@@ -1934,22 +1931,19 @@ func (x *Fault) GetImage() string {
 	return ""
 }
 
-func (x *Fault) GetBackground() *Fault {
+func (x *Fault) GetReplacesPod() bool {
 	if x != nil {
-		return x.Background
+		return x.ReplacesPod
 	}
-	return nil
+	return false
 }
 
 // The time at which a fault's action begins. A trigger occurs at most once in a run.
 type Trigger struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Moment Trigger_Moment         `protobuf:"varint,1,opt,name=moment,proto3,enum=try_.protocol.Trigger_Moment" json:"moment,omitempty"`
-	Write  *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"` // At the START, it is the first write that Fault.snapshot lacks.
-	Step   int32                  `protobuf:"varint,3,opt,name=step,proto3" json:"step,omitempty"`  // Without `write`: the number of workload steps that are applied.
-	// Another action, such as "lost-request". If set, the moment begins that action instead. The
-	// fault's own action follows when the controller waits because of it, in the trigger's step.
-	During        string `protobuf:"bytes,4,opt,name=during,proto3" json:"during,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Moment        Trigger_Moment         `protobuf:"varint,1,opt,name=moment,proto3,enum=try_.protocol.Trigger_Moment" json:"moment,omitempty"`
+	Write         *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"` // AT_RESTART, it is the first write beyond Fault.stale_writes.
+	Step          int32                  `protobuf:"varint,3,opt,name=step,proto3" json:"step,omitempty"`  // Without `write`: the number of workload steps that are applied.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2005,11 +1999,206 @@ func (x *Trigger) GetStep() int32 {
 	return 0
 }
 
-func (x *Trigger) GetDuring() string {
+// A moment of a run, as the numbers of WriteRecords and of convergence points that precede it.
+type Position struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Writes        uint32                 `protobuf:"varint,1,opt,name=writes,proto3" json:"writes,omitempty"`
+	Converged     uint32                 `protobuf:"varint,2,opt,name=converged,proto3" json:"converged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Position) Reset() {
+	*x = Position{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Position) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Position) ProtoMessage() {}
+
+func (x *Position) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
-		return x.During
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Position.ProtoReflect.Descriptor instead.
+func (*Position) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Position) GetWrites() uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return 0
+}
+
+func (x *Position) GetConverged() uint32 {
+	if x != nil {
+		return x.Converged
+	}
+	return 0
+}
+
+// What became of one of RunRequest.faults.
+type Injection struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Position *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"` // Of its trigger. Absent if that has not occurred.
+	Fired    bool                   `protobuf:"varint,2,opt,name=fired,proto3" json:"fired,omitempty"`      // Whether the action has had an effect.
+	// Otherwise, what was observed to rule that out, as a clause. Empty if nothing was, which leaves
+	// the result inconclusive.
+	Obstacle           string `protobuf:"bytes,3,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	WritesBeforeEffect uint32 `protobuf:"varint,4,opt,name=writes_before_effect,json=writesBeforeEffect,proto3" json:"writes_before_effect,omitempty"` // The WriteRecords that precede the moment of `fired`.
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *Injection) Reset() {
+	*x = Injection{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Injection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Injection) ProtoMessage() {}
+
+func (x *Injection) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Injection.ProtoReflect.Descriptor instead.
+func (*Injection) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Injection) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *Injection) GetFired() bool {
+	if x != nil {
+		return x.Fired
+	}
+	return false
+}
+
+func (x *Injection) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
 	}
 	return ""
+}
+
+func (x *Injection) GetWritesBeforeEffect() uint32 {
+	if x != nil {
+		return x.WritesBeforeEffect
+	}
+	return 0
+}
+
+// The first start of the controller, or one after a fault or a step has stopped it. A restart after
+// the controller's own exit is none.
+type Start struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`                        // It precedes the faults at the START and AT_RESTART.
+	Snapshot      string                 `protobuf:"bytes,2,opt,name=snapshot,proto3" json:"snapshot,omitempty"`                        // The state at that position.
+	OldVersion    bool                   `protobuf:"varint,3,opt,name=old_version,json=oldVersion,proto3" json:"old_version,omitempty"` // Whether it runs RunRequest.old_command.
+	LogLines      uint32                 `protobuf:"varint,4,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"`       // The lines of Ended.log that precede it.
+	Ms            int64                  `protobuf:"varint,5,opt,name=ms,proto3" json:"ms,omitempty"`                                   // Time since the run started.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Start) Reset() {
+	*x = Start{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Start) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Start) ProtoMessage() {}
+
+func (x *Start) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Start.ProtoReflect.Descriptor instead.
+func (*Start) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Start) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *Start) GetSnapshot() string {
+	if x != nil {
+		return x.Snapshot
+	}
+	return ""
+}
+
+func (x *Start) GetOldVersion() bool {
+	if x != nil {
+		return x.OldVersion
+	}
+	return false
+}
+
+func (x *Start) GetLogLines() uint32 {
+	if x != nil {
+		return x.LogLines
+	}
+	return 0
+}
+
+func (x *Start) GetMs() int64 {
+	if x != nil {
+		return x.Ms
+	}
+	return 0
 }
 
 // A long-running Pod of the application that has started and is not terminating.
@@ -2029,7 +2218,7 @@ type RunningPod struct {
 
 func (x *RunningPod) Reset() {
 	*x = RunningPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2230,7 @@ func (x *RunningPod) String() string {
 func (*RunningPod) ProtoMessage() {}
 
 func (x *RunningPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2243,7 @@ func (x *RunningPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
 func (*RunningPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RunningPod) GetName() string {
@@ -2120,7 +2309,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2321,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2334,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -2223,7 +2412,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2424,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2437,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2278,7 +2467,8 @@ func (x *SkippedInput) GetUnusable() bool {
 // The first command of its kind that the controller sends to a container in a step is an EXTERNAL
 // write with that group, the verb "send", and the command's first words as the subresource.
 // A "change" by SQL has PostgreSQL's command tag as the subresource, such as "CREATE ROLE".
-// Step.run is the user's write with the verb "run" and the kind "Client".
+// Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that with
+// the verb "upgrade" and the kind "Controller".
 type WriteRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Number       uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
@@ -2297,7 +2487,7 @@ type WriteRecord struct {
 	Ms           int64                  `protobuf:"varint,14,opt,name=ms,proto3" json:"ms,omitempty"`           // Time since the run started.
 	Step         int32                  `protobuf:"varint,15,opt,name=step,proto3" json:"step,omitempty"`       // Workload steps applied before this write.
 	Changed      bool                   `protobuf:"varint,16,opt,name=changed,proto3" json:"changed,omitempty"` // Whether the write changed the stored state.
-	Faulted      bool                   `protobuf:"varint,17,opt,name=faulted,proto3" json:"faulted,omitempty"` // Whether the run's fault hit this write.
+	Faulted      bool                   `protobuf:"varint,17,opt,name=faulted,proto3" json:"faulted,omitempty"` // Whether a fault other than a crash or an upgrade hit this write.
 	// Whether the write repeats earlier timer-driven writes, and so does not delay convergence.
 	Periodic bool `protobuf:"varint,18,opt,name=periodic,proto3" json:"periodic,omitempty"`
 	Election bool `protobuf:"varint,19,opt,name=election,proto3" json:"election,omitempty"` // Whether it acquires or releases a leader election lock.
@@ -2329,7 +2519,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2531,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2544,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2585,7 +2775,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2787,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2800,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Frame) GetFunction() string {
@@ -2652,7 +2842,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2854,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2867,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2751,7 +2941,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2763,7 +2953,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2776,7 +2966,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2899,7 +3089,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3101,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3114,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2967,7 +3157,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3169,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3182,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -3011,7 +3201,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3213,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3226,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -3047,7 +3237,8 @@ func (x *Answer) GetHasWorkLeft() bool {
 }
 
 // The facts from which try/oracles/reference/health.h decides whether the controller did its work
-// in a run. Lists are in a reproducible order.
+// in a run. Lists are in a reproducible order. Errors, panics and refused requests are those since
+// the last of Ended.starts.
 type Observations struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Oldest first. There is one each time that nothing relevant has changed for the horizon, so a
@@ -3067,7 +3258,7 @@ type Observations struct {
 	// At the last of the workload's deletions during which there were any.
 	BlockedWritesAtDeletion []*BlockedWrite `protobuf:"bytes,9,rep,name=blocked_writes_at_deletion,json=blockedWritesAtDeletion,proto3" json:"blocked_writes_at_deletion,omitempty"`
 	BlockedStep             *BlockedStep    `protobuf:"bytes,10,opt,name=blocked_step,json=blockedStep,proto3" json:"blocked_step,omitempty"` // Absent if the workload is complete.
-	// Only for a run from the initial snapshot without a fault.
+	// Only for a run without a fault.
 	Unreachable []*Unreachable `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// Likewise. Those of the controller come first, and the Pods of one owner are listed once.
 	StuckPods []*StuckPod `protobuf:"bytes,33,rep,name=stuck_pods,json=stuckPods,proto3" json:"stuck_pods,omitempty"`
@@ -3088,17 +3279,15 @@ type Observations struct {
 	SimulatedImages []string          `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
 	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
 	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"`
-	Impact          *Impact           `protobuf:"bytes,31,opt,name=impact,proto3" json:"impact,omitempty"` // Absent unless a fault of the cluster has begun.
-	// The number of WriteRecords that precede the moment from which Ended.fault_fired holds.
-	WritesBeforeFault uint32     `protobuf:"varint,32,opt,name=writes_before_fault,json=writesBeforeFault,proto3" json:"writes_before_fault,omitempty"`
-	Premises          []*Premise `protobuf:"bytes,34,rep,name=premises,proto3" json:"premises,omitempty"` // Of both kinds of invariant, in their order.
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Impact          *Impact           `protobuf:"bytes,31,opt,name=impact,proto3" json:"impact,omitempty"`     // Absent unless a fault of the cluster has begun. A run has at most one.
+	Premises        []*Premise        `protobuf:"bytes,34,rep,name=premises,proto3" json:"premises,omitempty"` // Of both kinds of invariant, in their order.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3299,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3312,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -3287,13 +3476,6 @@ func (x *Observations) GetImpact() *Impact {
 	return nil
 }
 
-func (x *Observations) GetWritesBeforeFault() uint32 {
-	if x != nil {
-		return x.WritesBeforeFault
-	}
-	return 0
-}
-
 func (x *Observations) GetPremises() []*Premise {
 	if x != nil {
 		return x.Premises
@@ -3314,7 +3496,7 @@ type Premise struct {
 
 func (x *Premise) Reset() {
 	*x = Premise{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3508,7 @@ func (x *Premise) String() string {
 func (*Premise) ProtoMessage() {}
 
 func (x *Premise) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3521,7 @@ func (x *Premise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Premise.ProtoReflect.Descriptor instead.
 func (*Premise) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Premise) GetInvariant() string {
@@ -3377,7 +3559,7 @@ type StuckPod struct {
 
 func (x *StuckPod) Reset() {
 	*x = StuckPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3389,7 +3571,7 @@ func (x *StuckPod) String() string {
 func (*StuckPod) ProtoMessage() {}
 
 func (x *StuckPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3402,7 +3584,7 @@ func (x *StuckPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckPod.ProtoReflect.Descriptor instead.
 func (*StuckPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StuckPod) GetName() string {
@@ -3447,7 +3629,7 @@ type Guess struct {
 
 func (x *Guess) Reset() {
 	*x = Guess{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3641,7 @@ func (x *Guess) String() string {
 func (*Guess) ProtoMessage() {}
 
 func (x *Guess) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3654,7 @@ func (x *Guess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guess.ProtoReflect.Descriptor instead.
 func (*Guess) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Guess) GetCall() string {
@@ -3521,7 +3703,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3715,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3728,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -3622,7 +3804,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3634,7 +3816,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3647,7 +3829,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -3697,7 +3879,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3891,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3904,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3751,7 +3933,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3763,7 +3945,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3776,7 +3958,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3823,7 +4005,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3835,7 +4017,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3848,7 +4030,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3933,7 +4115,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4127,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4140,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -3996,7 +4178,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4190,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4203,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -4077,7 +4259,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4271,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4284,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -4224,7 +4406,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4418,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4431,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Condition) GetType() string {
@@ -4299,7 +4481,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4311,7 +4493,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4324,7 +4506,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4360,7 +4542,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4372,7 +4554,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4385,7 +4567,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4422,7 +4604,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4616,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4629,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4493,7 +4675,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4505,7 +4687,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4518,7 +4700,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4570,7 +4752,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +4764,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +4777,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -4632,7 +4814,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4826,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4839,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4706,7 +4888,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4718,7 +4900,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4731,7 +4913,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4808,7 +4990,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +5002,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +5015,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4860,12 +5042,10 @@ type Ended struct {
 	Output       []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
 	Detail       string                 `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"` // After EXITED or TIMEOUT, what else was observed.
 	Observations *Observations          `protobuf:"bytes,7,opt,name=observations,proto3" json:"observations,omitempty"`
-	Watched      []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
-	FaultFired   bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
-	Restarts     uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
-	// If the fault was not injected, what was observed to rule it out, as a clause. Empty if nothing
-	// was, which leaves the result inconclusive.
-	FaultObstacle string `protobuf:"bytes,20,opt,name=fault_obstacle,json=faultObstacle,proto3" json:"fault_obstacle,omitempty"`
+	Watched      []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`       // Kinds watched during this run, as in Fault.group_kind.
+	Injections   []*Injection           `protobuf:"bytes,9,rep,name=injections,proto3" json:"injections,omitempty"` // One for each of RunRequest.faults.
+	Starts       []*Start               `protobuf:"bytes,20,rep,name=starts,proto3" json:"starts,omitempty"`        // At least one.
+	Restarts     uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`   // How often the controller exited and was restarted.
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
@@ -4881,7 +5061,7 @@ type Ended struct {
 	KnownCommits string `protobuf:"bytes,24,opt,name=known_commits,json=knownCommits,proto3" json:"known_commits,omitempty"`
 	// Whether a jump has grown past a timer of a silent controller.
 	HasSilentTimers bool `protobuf:"varint,23,opt,name=has_silent_timers,json=hasSilentTimers,proto3" json:"has_silent_timers,omitempty"`
-	// Whether any snapshot of the run has an OwnPod with files.
+	// Whether the controller has ever had files in an emptyDir volume.
 	HasPodFiles bool `protobuf:"varint,25,opt,name=has_pod_files,json=hasPodFiles,proto3" json:"has_pod_files,omitempty"`
 	// With images, the horizon after which a cluster that looks finished has converged, if that is
 	// shorter than the campaign's. See docs/internals/try.md#pods.
@@ -4894,8 +5074,8 @@ type Ended struct {
 	// those of the clients, each after "[client] " or "[verify] ".
 	// The file with the suffix .trace has a line "DIGEST NANOSECONDS TEXT" for each of its requests
 	// and watch events, and for each change of the external state. The digest covers the text and all
-	// data, but not the time. A run from the initial snapshot without a fault also has a file with
-	// the suffix .events, with one Event in JSON on each line.
+	// data, but not the time. A run without a fault also has a file with the suffix .events,
+	// with one Event in JSON on each line.
 	Log           string `protobuf:"bytes,120,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4903,7 +5083,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4915,7 +5095,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +5108,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4987,11 +5167,18 @@ func (x *Ended) GetWatched() []string {
 	return nil
 }
 
-func (x *Ended) GetFaultFired() bool {
+func (x *Ended) GetInjections() []*Injection {
 	if x != nil {
-		return x.FaultFired
+		return x.Injections
 	}
-	return false
+	return nil
+}
+
+func (x *Ended) GetStarts() []*Start {
+	if x != nil {
+		return x.Starts
+	}
+	return nil
 }
 
 func (x *Ended) GetRestarts() uint32 {
@@ -4999,13 +5186,6 @@ func (x *Ended) GetRestarts() uint32 {
 		return x.Restarts
 	}
 	return 0
-}
-
-func (x *Ended) GetFaultObstacle() string {
-	if x != nil {
-		return x.FaultObstacle
-	}
-	return ""
 }
 
 func (x *Ended) GetStaleReadable() []string {
@@ -5114,7 +5294,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5126,7 +5306,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5139,7 +5319,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -5198,7 +5378,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5390,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5403,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5360,7 +5540,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5372,7 +5552,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5385,7 +5565,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5459,7 +5639,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5471,7 +5651,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5484,7 +5664,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5542,7 +5722,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5734,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5747,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -5598,7 +5778,7 @@ func (x *Failure) GetSnapshot() string {
 	return ""
 }
 
-// All state that survives a controller crash. It is stored in binary format as snapshots/ID in the
+// The cluster and the external state at one moment. It is stored in binary format as snapshots/ID in the
 // directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest names
 // a file in objects/.
 type Snapshot struct {
@@ -5610,7 +5790,7 @@ type Snapshot struct {
 	Logs      map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // UID[/CONTAINER] to the digest of a log that has ended.
 	External  string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
 	StepsDone int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
-	TimeMs    int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
+	TimeMs    int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time.
 	// etcd keys of the leader election locks in `objects`, and of the other objects that stand for
 	// one Pod of the controller.
 	Locks []string `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`
@@ -5622,10 +5802,11 @@ type Snapshot struct {
 	// Digest of the stubs' files and the dependency's dump, in a form that only the sandbox reads.
 	// `external` is then a JSON view of both. If this is empty, `external` is the dump itself.
 	StubFiles string `protobuf:"bytes,160,opt,name=stub_files,json=stubFiles,proto3" json:"stub_files,omitempty"`
-	// Set if the state includes running programs or the Pods' volumes, which cannot be saved.
-	Origin          *Origin   `protobuf:"bytes,16,opt,name=origin,proto3" json:"origin,omitempty"`
+	// Set if the state includes running programs, the Pods' volumes or a dependency without a dump,
+	// none of which a snapshot shows. It then differs from that of any other state.
+	HiddenState     string    `protobuf:"bytes,16,opt,name=hidden_state,json=hiddenState,proto3" json:"hidden_state,omitempty"`
 	OwnPods         []*OwnPod `protobuf:"bytes,17,rep,name=own_pods,json=ownPods,proto3" json:"own_pods,omitempty"`                          // Those of the first replica. Empty if they have yet to start.
-	PodReplacements uint32    `protobuf:"varint,18,opt,name=pod_replacements,json=podReplacements,proto3" json:"pod_replacements,omitempty"` // Counts the runs with RunRequest.replaces_pod.
+	PodReplacements uint32    `protobuf:"varint,18,opt,name=pod_replacements,json=podReplacements,proto3" json:"pod_replacements,omitempty"` // How often the controller's Pods have been replaced.
 	// The objects that are newer than the initial snapshot, oldest first. Empty unless an expression
 	// reads the variable `created`.
 	Created       []*CreatedObject `protobuf:"bytes,19,rep,name=created,proto3" json:"created,omitempty"`
@@ -5635,7 +5816,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5647,7 +5828,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5660,7 +5841,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -5754,11 +5935,11 @@ func (x *Snapshot) GetStubFiles() string {
 	return ""
 }
 
-func (x *Snapshot) GetOrigin() *Origin {
+func (x *Snapshot) GetHiddenState() string {
 	if x != nil {
-		return x.Origin
+		return x.HiddenState
 	}
-	return nil
+	return ""
 }
 
 func (x *Snapshot) GetOwnPods() []*OwnPod {
@@ -5794,7 +5975,7 @@ type CreatedObject struct {
 
 func (x *CreatedObject) Reset() {
 	*x = CreatedObject{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5806,7 +5987,7 @@ func (x *CreatedObject) String() string {
 func (*CreatedObject) ProtoMessage() {}
 
 func (x *CreatedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5819,7 +6000,7 @@ func (x *CreatedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatedObject.ProtoReflect.Descriptor instead.
 func (*CreatedObject) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CreatedObject) GetKey() string {
@@ -5847,8 +6028,7 @@ func (x *CreatedObject) GetVersion() uint64 {
 type OwnPod struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Initialized uint32                 `protobuf:"varint,1,opt,name=initialized,proto3" json:"initialized,omitempty"` // The number of init containers that have succeeded.
-	// Digest of the files in its emptyDir volumes, in a form that only the sandbox reads. Empty if
-	// its containers have written none.
+	// Digest of the files in its emptyDir volumes. Empty if its containers have written none.
 	Files         string `protobuf:"bytes,2,opt,name=files,proto3" json:"files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5856,7 +6036,7 @@ type OwnPod struct {
 
 func (x *OwnPod) Reset() {
 	*x = OwnPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5868,7 +6048,7 @@ func (x *OwnPod) String() string {
 func (*OwnPod) ProtoMessage() {}
 
 func (x *OwnPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5881,7 +6061,7 @@ func (x *OwnPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
 func (*OwnPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OwnPod) GetInitialized() uint32 {
@@ -5898,77 +6078,6 @@ func (x *OwnPod) GetFiles() string {
 	return ""
 }
 
-// The run that took a snapshot. To restore it, the sandbox repeats that run up to there, checks
-// that the snapshot is the same, and kills only the controller.
-type Origin struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Request    *RunRequest            `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
-	Number     uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                           // Counts the run's snapshots, from 1.
-	IsCautious bool                   `protobuf:"varint,3,opt,name=is_cautious,json=isCautious,proto3" json:"is_cautious,omitempty"` // Whether no jump of the run overruns a lease.
-	// Whether only the dependency needs the repetition, and Snapshot.external shows its state.
-	IsDumped      bool `protobuf:"varint,4,opt,name=is_dumped,json=isDumped,proto3" json:"is_dumped,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Origin) Reset() {
-	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Origin) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Origin) ProtoMessage() {}
-
-func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Origin.ProtoReflect.Descriptor instead.
-func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
-}
-
-func (x *Origin) GetRequest() *RunRequest {
-	if x != nil {
-		return x.Request
-	}
-	return nil
-}
-
-func (x *Origin) GetNumber() uint32 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *Origin) GetIsCautious() bool {
-	if x != nil {
-		return x.IsCautious
-	}
-	return false
-}
-
-func (x *Origin) GetIsDumped() bool {
-	if x != nil {
-		return x.IsDumped
-	}
-	return false
-}
-
 // A command that the controller executed in a Pod, or a mutating call to Campaign.app_stub.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5982,7 +6091,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5994,7 +6103,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6007,7 +6116,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -6078,7 +6187,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6090,7 +6199,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6103,7 +6212,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -6237,7 +6346,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6249,7 +6358,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6262,7 +6371,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -6291,7 +6400,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6303,7 +6412,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6316,7 +6425,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -6351,7 +6460,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6363,7 +6472,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6376,7 +6485,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6458,13 +6567,14 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf7\x05\n" +
 	"\n" +
-	"RunRequest\x12\x1a\n" +
-	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
-	"\acommand\x18\x02 \x03(\tR\acommand\x12L\n" +
-	"\venvironment\x18\x03 \x03(\v2*.try_.protocol.RunRequest.EnvironmentEntryR\venvironment\x12*\n" +
-	"\x05fault\x18\x04 \x01(\v2\x14.try_.protocol.FaultR\x05fault\x12\x1d\n" +
+	"RunRequest\x12\x18\n" +
+	"\acommand\x18\x02 \x03(\tR\acommand\x12\x1f\n" +
+	"\vold_command\x18\x01 \x03(\tR\n" +
+	"oldCommand\x12L\n" +
+	"\venvironment\x18\x03 \x03(\v2*.try_.protocol.RunRequest.EnvironmentEntryR\venvironment\x12,\n" +
+	"\x06faults\x18\x04 \x03(\v2\x14.try_.protocol.FaultR\x06faults\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
@@ -6473,8 +6583,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
 	"\x05locks\x18\t \x03(\tR\x05locks\x12*\n" +
 	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
-	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12!\n" +
-	"\freplaces_pod\x18\x0e \x01(\bR\vreplacesPod\x12)\n" +
+	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12)\n" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
@@ -6512,13 +6621,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"occurrence\x18\t \x01(\rR\n" +
 	"occurrence\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\tR\achanges\"\xc0\x04\n" +
+	" \x01(\tR\achanges\"\xb4\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
 	"\n" +
-	"group_kind\x18\x03 \x01(\tR\tgroupKind\x12\x1a\n" +
-	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\x12\x12\n" +
+	"group_kind\x18\x03 \x01(\tR\tgroupKind\x12!\n" +
+	"\fstale_writes\x18\x04 \x01(\rR\vstaleWrites\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\rR\x04code\x12\x18\n" +
 	"\aseconds\x18\x06 \x01(\rR\aseconds\x12\x14\n" +
 	"\x05steps\x18\a \x01(\rR\x05steps\x12\x1f\n" +
@@ -6533,15 +6642,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
 	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x12\x14\n" +
-	"\x05image\x18\x12 \x01(\tR\x05image\x124\n" +
-	"\n" +
-	"background\x18\x10 \x01(\v2\x14.try_.protocol.FaultR\n" +
-	"background\"\x8e\x02\n" +
+	"\x05image\x18\x12 \x01(\tR\x05image\x12!\n" +
+	"\freplaces_pod\x18\x10 \x01(\bR\vreplacesPod\"\x9a\x02\n" +
 	"\aTrigger\x125\n" +
 	"\x06moment\x18\x01 \x01(\x0e2\x1d.try_.protocol.Trigger.MomentR\x06moment\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x12\n" +
-	"\x04step\x18\x03 \x01(\x05R\x04step\x12\x16\n" +
-	"\x06during\x18\x04 \x01(\tR\x06during\"n\n" +
+	"\x04step\x18\x03 \x01(\x05R\x04step\"\x91\x01\n" +
 	"\x06Moment\x12\t\n" +
 	"\x05START\x10\x00\x12\x10\n" +
 	"\fBEFORE_WRITE\x10\x01\x12\x0f\n" +
@@ -6549,7 +6655,25 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"WHILE_IDLE\x10\x03\x12\x15\n" +
 	"\x11AFTER_CONVERGENCE\x10\x04\x12\x0f\n" +
-	"\vBEFORE_STEP\x10\x05\"\x99\x01\n" +
+	"\vBEFORE_STEP\x10\x05\x12\x0e\n" +
+	"\n" +
+	"AT_RESTART\x10\x06\x12\x11\n" +
+	"\rWHILE_HELD_UP\x10\a\"@\n" +
+	"\bPosition\x12\x16\n" +
+	"\x06writes\x18\x01 \x01(\rR\x06writes\x12\x1c\n" +
+	"\tconverged\x18\x02 \x01(\rR\tconverged\"\xa4\x01\n" +
+	"\tInjection\x123\n" +
+	"\bposition\x18\x01 \x01(\v2\x17.try_.protocol.PositionR\bposition\x12\x14\n" +
+	"\x05fired\x18\x02 \x01(\bR\x05fired\x12\x1a\n" +
+	"\bobstacle\x18\x03 \x01(\tR\bobstacle\x120\n" +
+	"\x14writes_before_effect\x18\x04 \x01(\rR\x12writesBeforeEffect\"\xa6\x01\n" +
+	"\x05Start\x123\n" +
+	"\bposition\x18\x01 \x01(\v2\x17.try_.protocol.PositionR\bposition\x12\x1a\n" +
+	"\bsnapshot\x18\x02 \x01(\tR\bsnapshot\x12\x1f\n" +
+	"\vold_version\x18\x03 \x01(\bR\n" +
+	"oldVersion\x12\x1b\n" +
+	"\tlog_lines\x18\x04 \x01(\rR\blogLines\x12\x0e\n" +
+	"\x02ms\x18\x05 \x01(\x03R\x02ms\"\x99\x01\n" +
 	"\n" +
 	"RunningPod\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
@@ -6658,7 +6782,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xb1\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x81\n" +
 	"\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
@@ -6687,8 +6811,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
-	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\x12.\n" +
-	"\x13writes_before_fault\x18  \x01(\rR\x11writesBeforeFault\x122\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\x122\n" +
 	"\bpremises\x18\" \x03(\v2\x16.try_.protocol.PremiseR\bpremises\"b\n" +
 	"\aPremise\x12\x1c\n" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x18\n" +
@@ -6847,7 +6970,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x81\a\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x91\a\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -6856,12 +6979,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06output\x18\x05 \x03(\tR\x06output\x12\x16\n" +
 	"\x06detail\x18\x06 \x01(\tR\x06detail\x12?\n" +
 	"\fobservations\x18\a \x01(\v2\x1b.try_.protocol.ObservationsR\fobservations\x12\x18\n" +
-	"\awatched\x18\b \x03(\tR\awatched\x12\x1f\n" +
-	"\vfault_fired\x18\t \x01(\bR\n" +
-	"faultFired\x12\x1a\n" +
+	"\awatched\x18\b \x03(\tR\awatched\x128\n" +
+	"\n" +
+	"injections\x18\t \x03(\v2\x18.try_.protocol.InjectionR\n" +
+	"injections\x12,\n" +
+	"\x06starts\x18\x14 \x03(\v2\x14.try_.protocol.StartR\x06starts\x12\x1a\n" +
 	"\brestarts\x18\n" +
 	" \x01(\rR\brestarts\x12%\n" +
-	"\x0efault_obstacle\x18\x14 \x01(\tR\rfaultObstacle\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12#\n" +
 	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12#\n" +
 	"\rlisted_custom\x18\x12 \x03(\tR\flistedCustom\x12\x14\n" +
@@ -6875,12 +6999,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
-	"\x03log\x18x \x01(\tR\x03log\"Y\n" +
+	"\x03log\x18x \x01(\tR\x03log\"I\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
-	"\bFINISHED\x10\x01\x12\x0e\n" +
-	"\n" +
-	"TERMINATED\x10\x02\x12\n" +
+	"\bFINISHED\x10\x01\x12\n" +
 	"\n" +
 	"\x06EXITED\x10\x03\x12\v\n" +
 	"\aTIMEOUT\x10\x04\x12\a\n" +
@@ -6943,7 +7065,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
 	"\x04USED\x10\x04\x12\x10\n" +
-	"\fMISPREDICTED\x10\x05\"\xf6\x06\n" +
+	"\fMISPREDICTED\x10\x05\"\xea\x06\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -6960,8 +7082,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rrequests_done\x18\v \x01(\x05R\frequestsDone\x12(\n" +
 	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x12\x1e\n" +
 	"\n" +
-	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x12-\n" +
-	"\x06origin\x18\x10 \x01(\v2\x15.try_.protocol.OriginR\x06origin\x120\n" +
+	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x12!\n" +
+	"\fhidden_state\x18\x10 \x01(\tR\vhiddenState\x120\n" +
 	"\bown_pods\x18\x11 \x03(\v2\x15.try_.protocol.OwnPodR\aownPods\x12)\n" +
 	"\x10pod_replacements\x18\x12 \x01(\rR\x0fpodReplacements\x126\n" +
 	"\acreated\x18\x13 \x03(\v2\x1c.try_.protocol.CreatedObjectR\acreated\x1a:\n" +
@@ -6980,13 +7102,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x04R\aversion\"@\n" +
 	"\x06OwnPod\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\rR\vinitialized\x12\x14\n" +
-	"\x05files\x18\x02 \x01(\tR\x05files\"\x93\x01\n" +
-	"\x06Origin\x123\n" +
-	"\arequest\x18\x01 \x01(\v2\x19.try_.protocol.RunRequestR\arequest\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\x12\x1f\n" +
-	"\vis_cautious\x18\x03 \x01(\bR\n" +
-	"isCautious\x12\x1b\n" +
-	"\tis_dumped\x18\x04 \x01(\bR\bisDumped\"p\n" +
+	"\x05files\x18\x02 \x01(\tR\x05files\"p\n" +
 	"\n" +
 	"ExecRecord\x12\x10\n" +
 	"\x03pod\x18\x01 \x01(\tR\x03pod\x12\x18\n" +
@@ -7039,7 +7155,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -7063,161 +7179,164 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*WriteTarget)(nil),            // 19: try_.protocol.WriteTarget
 	(*Fault)(nil),                  // 20: try_.protocol.Fault
 	(*Trigger)(nil),                // 21: try_.protocol.Trigger
-	(*RunningPod)(nil),             // 22: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 23: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 24: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 25: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 26: try_.protocol.Frame
-	(*PodGroup)(nil),               // 27: try_.protocol.PodGroup
-	(*Converged)(nil),              // 28: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 29: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 30: try_.protocol.Question
-	(*Answer)(nil),                 // 31: try_.protocol.Answer
-	(*Observations)(nil),           // 32: try_.protocol.Observations
-	(*Premise)(nil),                // 33: try_.protocol.Premise
-	(*StuckPod)(nil),               // 34: try_.protocol.StuckPod
-	(*Guess)(nil),                  // 35: try_.protocol.Guess
-	(*Unreachable)(nil),            // 36: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 37: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 38: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 39: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 40: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 41: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 42: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 43: try_.protocol.ObjectView
-	(*Condition)(nil),              // 44: try_.protocol.Condition
-	(*Obstacle)(nil),               // 45: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 46: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 47: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 48: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 49: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 50: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 51: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 52: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 53: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 54: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 55: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 56: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 57: try_.protocol.Controlled
-	(*Failure)(nil),                // 58: try_.protocol.Failure
-	(*Snapshot)(nil),               // 59: try_.protocol.Snapshot
-	(*CreatedObject)(nil),          // 60: try_.protocol.CreatedObject
-	(*OwnPod)(nil),                 // 61: try_.protocol.OwnPod
-	(*Origin)(nil),                 // 62: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 63: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 64: try_.protocol.Facts
-	nil,                            // 65: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 66: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 67: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 68: try_.protocol.ControlRequest.Cluster
-	nil,                            // 69: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 70: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 71: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 72: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 73: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 74: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 75: try_.config.Campaign
-	(*Step)(nil),                   // 76: try_.config.Step
+	(*Position)(nil),               // 22: try_.protocol.Position
+	(*Injection)(nil),              // 23: try_.protocol.Injection
+	(*Start)(nil),                  // 24: try_.protocol.Start
+	(*RunningPod)(nil),             // 25: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 26: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 27: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 28: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 29: try_.protocol.Frame
+	(*PodGroup)(nil),               // 30: try_.protocol.PodGroup
+	(*Converged)(nil),              // 31: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 32: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 33: try_.protocol.Question
+	(*Answer)(nil),                 // 34: try_.protocol.Answer
+	(*Observations)(nil),           // 35: try_.protocol.Observations
+	(*Premise)(nil),                // 36: try_.protocol.Premise
+	(*StuckPod)(nil),               // 37: try_.protocol.StuckPod
+	(*Guess)(nil),                  // 38: try_.protocol.Guess
+	(*Unreachable)(nil),            // 39: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 40: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 41: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 42: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 43: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 44: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 45: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 46: try_.protocol.ObjectView
+	(*Condition)(nil),              // 47: try_.protocol.Condition
+	(*Obstacle)(nil),               // 48: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 49: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 50: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 51: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 52: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 53: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 54: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 55: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 56: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 57: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 58: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 59: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 60: try_.protocol.Controlled
+	(*Failure)(nil),                // 61: try_.protocol.Failure
+	(*Snapshot)(nil),               // 62: try_.protocol.Snapshot
+	(*CreatedObject)(nil),          // 63: try_.protocol.CreatedObject
+	(*OwnPod)(nil),                 // 64: try_.protocol.OwnPod
+	(*ExecRecord)(nil),             // 65: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 66: try_.protocol.Facts
+	nil,                            // 67: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 68: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 69: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 70: try_.protocol.ControlRequest.Cluster
+	nil,                            // 71: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 72: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 73: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 74: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 75: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 76: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 77: try_.config.Campaign
+	(*Step)(nil),                   // 78: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	15, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	55, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	58, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	17, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	10, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	31, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	23, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	25, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	28, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	30, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	53, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	58, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	57, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	34, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	26, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	28, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	31, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	33, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	56, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	61, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	60, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	18, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	75, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	65, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	77, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	67, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	66, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	20, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	76, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	68, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	20, // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
+	78, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	20, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
-	0,  // 26: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	19, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	24, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 29: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	54, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	27, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	22, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	26, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	54, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	29, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	27, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	22, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	40, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	40, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	47, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	46, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	49, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	50, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	51, // 44: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	51, // 45: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
-	52, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	36, // 47: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	34, // 48: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
-	35, // 49: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
-	39, // 50: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	38, // 51: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	37, // 52: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	33, // 53: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
-	2,  // 54: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	40, // 55: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	25, // 56: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	43, // 57: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	54, // 58: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	51, // 59: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	42, // 60: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	54, // 61: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	27, // 62: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	41, // 63: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	44, // 64: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	45, // 65: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	3,  // 66: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	4,  // 67: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	46, // 68: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	48, // 69: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	5,  // 70: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	48, // 71: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	6,  // 72: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	32, // 73: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	67, // 74: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	56, // 75: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	56, // 76: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	68, // 77: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	56, // 78: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	56, // 79: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	69, // 80: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	70, // 81: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	7,  // 82: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	71, // 83: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	72, // 84: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	63, // 85: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	73, // 86: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	62, // 87: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	61, // 88: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
-	60, // 89: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
-	15, // 90: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	74, // 91: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	8,  // 92: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	93, // [93:93] is the sub-list for method output_type
-	93, // [93:93] is the sub-list for method input_type
-	93, // [93:93] is the sub-list for extension type_name
-	93, // [93:93] is the sub-list for extension extendee
-	0,  // [0:93] is the sub-list for field type_name
+	0,  // 25: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	19, // 26: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	22, // 27: try_.protocol.Injection.position:type_name -> try_.protocol.Position
+	22, // 28: try_.protocol.Start.position:type_name -> try_.protocol.Position
+	27, // 29: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 30: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	57, // 31: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	30, // 32: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	25, // 33: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	29, // 34: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	57, // 35: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	32, // 36: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	30, // 37: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	25, // 38: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	43, // 39: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	43, // 40: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	50, // 41: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	49, // 42: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	52, // 43: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	53, // 44: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	54, // 45: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	54, // 46: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
+	55, // 47: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	39, // 48: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	37, // 49: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
+	38, // 50: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	42, // 51: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	41, // 52: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	40, // 53: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	36, // 54: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
+	2,  // 55: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	43, // 56: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	28, // 57: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	46, // 58: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	57, // 59: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	54, // 60: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	45, // 61: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	57, // 62: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	30, // 63: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	44, // 64: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	47, // 65: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	48, // 66: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	3,  // 67: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	4,  // 68: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	49, // 69: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	51, // 70: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	5,  // 71: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	51, // 72: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	6,  // 73: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	35, // 74: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	23, // 75: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
+	24, // 76: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
+	69, // 77: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	59, // 78: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	59, // 79: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	70, // 80: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	59, // 81: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	59, // 82: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	71, // 83: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	72, // 84: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	7,  // 85: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	73, // 86: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	74, // 87: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	65, // 88: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	75, // 89: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	64, // 90: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	63, // 91: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
+	76, // 92: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	8,  // 93: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -7251,7 +7370,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[46].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[49].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -7266,7 +7385,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
