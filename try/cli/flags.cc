@@ -88,6 +88,11 @@ void AddTry(const Parser& parser, Invocation& parsed) {
   command.AddNumber("--max-runs", options.runs_max, 1, 1'000'000,
                     "Execute only this many of the planned runs, such as 60 for a pull request. "
                     "Exits with 0 if they show no bug");
+  command
+      .AddNumber("--swarm", options.walks, 1, 100'000,
+                 "Make this many random walks with several faults each, instead of the planned "
+                 "runs; --seed selects them")
+      .Excludes("--max-runs");
   command.AddDuration(
       "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
       "Inject no more faults after this much real time, and list those left untested");

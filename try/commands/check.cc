@@ -26,10 +26,10 @@ namespace try_ {
 namespace {
 
 // Prints the reference run and the details of its redacted `result`.
-void PrintDetails(const SearchView& search, const Output& output, const History& history,
+void PrintDetails(const SearchView& search, const Output& output, const RunRecord& reference,
                   const reports::Result& result) {
   reports::Print(absl::StrCat("== Workload ", result.workload(), "\n"));
-  const RunResult run = {.history = history, .differences = {}};
+  const RunResult run = {.run = &reference, .differences = {}};
   output.PrintHistory(run, LastOutput(run));
   std::string text;
   for (const std::string& line : reports::NoticesOf(result)) absl::StrAppend(&text, line, "\n");
@@ -135,7 +135,6 @@ absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, 
   Session& session = trial.session;
   Exploration exploration = Unexplored(session);
   const SearchView search = {session, reference, exploration};
-  const History history = {WholeRun(RunWithoutFaults(session), *reference.run)};
   if (reference.status.ok()) {
     exploration = ReplayTriggers(reference, session);  // It has none, but judges the reference run.
     ClearProgress();
@@ -148,14 +147,15 @@ absl::StatusOr<reports::Result> Show(Trial& trial, const CheckOptions& options, 
   preview.assumptions.merge(trial.output.AssumptionsOf(reference));
   reports::Result result = tester.Collect(search);
   if (options.test.is_verbose || options.pauses)
-    PrintDetails(search, trial.output, history, result);
+    PrintDetails(search, trial.output, *reference.run, result);
   reports::Print(FindingsText(result) + AdviceOnViolations(*reference.run, result));
   SetReadiness(exploration.selection.planned.size(), result);
   if (reference.status.ok())
     result.mutable_campaign()->set_reference_file(tester.Save(search, result.headline()));
-  const uint32_t last = StepsOf(history, session.snapshots()).size() - 1;
+  const uint32_t last = StepsOf(*reference.run, session.snapshots()).size() - 1;
   if (options.pauses)
-    RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, session, trial.output));
+    RETURN_IF_ERROR(
+        PauseAt(options.pause_at.value_or(last), *reference.run, session, trial.output));
   return trial.untested.value_or(result);
 }
 

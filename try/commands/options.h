@@ -28,6 +28,7 @@ struct TryOptions {
   std::optional<uint32_t> parallel = {};
   std::string shard = {};                 // "K/N".
   std::optional<uint32_t> runs_max = {};  // Planned runs, for all workloads together.
+  std::optional<uint32_t> walks = {};     // Random ones instead, for all workloads together.
   absl::Duration time_budget = absl::InfiniteDuration();
   bool is_verbose = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;

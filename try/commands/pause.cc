@@ -15,10 +15,9 @@
 
 namespace try_ {
 
-absl::Status PauseAt(uint32_t step, const History& history, Session& session,
-                     const Output& output) {
+absl::Status PauseAt(uint32_t step, const RunRecord& run, Session& session, const Output& output) {
   if (session.was_interrupted()) return absl::OkStatus();
-  const std::vector<HistoryStep> steps = StepsOf(history, session.snapshots());
+  const std::vector<HistoryStep> steps = StepsOf(run, session.snapshots());
   if (step >= steps.size())
     return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
   ASSIGN_OR_RETURN(const std::string kubeconfig, session.pool().Pause(steps[step].snapshot));

@@ -10,10 +10,10 @@
 
 namespace try_ {
 
-// Restores the state after `step` of the history, prints the path of a kubeconfig
+// Restores the state after `step` of the run, prints the path of a kubeconfig
 // and blocks until SIGINT or SIGTERM. Errors: InvalidArgument if there is no such step; those of
 // WorkerPool::Pause.
-absl::Status PauseAt(uint32_t step, const History& history, Session& session, const Output& output);
+absl::Status PauseAt(uint32_t step, const RunRecord& run, Session& session, const Output& output);
 
 }  // namespace try_
 

@@ -38,7 +38,7 @@ std::string ScheduleTextOf(const SearchView& search, const Cause& cause,
                            const TryOptions& options) {
   const RunResult& run = search.exploration.results[cause.results[0]];
   schedule::Schedule schedule = RecordedScheduleOf(
-      run.history, *search.reference.run, search.session.pool(), search.session.snapshots());
+      *run.run, *search.reference.run, search.session.pool(), search.session.snapshots());
   schedule.set_harm(HarmIdOf(run.Leading(), RedactorOf(search.session)));
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.session.campaign();

@@ -29,13 +29,15 @@ absl::StatusOr<RunResult> RepeatExactly(const ReplaySettings& settings, Session&
   const ScheduleFile& file = settings.only_schedule.value();
   const std::string& difference = settings.groups[0].difference;
   if (!difference.empty()) return absl::FailedPreconditionError(difference);
+  if (!file.schedule.has_recording())
+    return absl::FailedPreconditionError("the schedule has no recording that this version can use");
   if (file.is_edited || !file.schedule.has_finding())
     return absl::FailedPreconditionError("the schedule has been edited since it was recorded");
   if (!session.opened().virtual_clock())
     return absl::FailedPreconditionError("a replay in real time cannot be exact");
-  ASSIGN_OR_RETURN(History history, Repeat(file.schedule, PlannerOptionsOf(session), session.pool(),
-                                           session.snapshots()));
-  const RunResult run = {.history = std::move(history), .differences = {}};
+  ASSIGN_OR_RETURN(const RunRecord* repeated, Repeat(file.schedule, PlannerOptionsOf(session),
+                                                     session.pool(), session.snapshots()));
+  const RunResult run = {.run = repeated, .differences = {}};
   session.quoted().Add(run);
   return run;
 }
@@ -150,7 +152,7 @@ class ReplayCommand {
     if (shown && options_.shows_log) trial.output.PrintLog(*shown);
     if (shown) {
       // The end of the log explains only a run that is stuck. A finding quotes the logged error.
-      const bool is_stuck = shown->history.back().record->end != RunRecord::End::kConverged;
+      const bool is_stuck = shown->run->end != RunRecord::End::kConverged;
       trial.output.PrintHistory(*shown, is_stuck ? LastOutput(*shown) : std::vector<std::string>());
     }
     const bool may_save = !regression_file_.empty() && !regression_.triggers().empty();
@@ -181,7 +183,7 @@ class ReplayCommand {
           "no regression was saved, because the replay does not show that the finding is fixed");
     }
     if (options_.pause_at && shown)
-      RETURN_IF_ERROR(PauseAt(*options_.pause_at, shown->history, trial.session, trial.output));
+      RETURN_IF_ERROR(PauseAt(*options_.pause_at, *shown->run, trial.session, trial.output));
     return exit_code;
   }
 

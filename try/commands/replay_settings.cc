@@ -135,8 +135,9 @@ void AddSchedule(const WrittenSchedule& source, const ScheduleFile& parsed,
                  const config::Workload& own, const Project& project, ReplaySettings& settings) {
   // A bug that half of the seeds show is missed in 1 of 256 replays.
   constexpr uint32_t kSeeds = 8;
-  const schedule::Trigger history =
-      RedactedTrigger(TriggerOf(parsed.schedule, own.campaign), own.campaign);
+  schedule::Trigger history =
+      RedactedTrigger(TriggerOf(parsed.schedule.run(), own.campaign), own.campaign);
+  history.set_harm(parsed.schedule.harm());
   GroupFor(own, settings).triggers.emplace_back(PrepareTrigger(history, source, &own)).seeds =
       kSeeds;
   for (const schedule::Trigger& trigger : source.schedule.triggers()) {

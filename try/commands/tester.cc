@@ -101,6 +101,8 @@ absl::Status Tester::Prepare(config::File file) {
   ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
   if (options_.runs_max && *options_.runs_max < project_.workloads().size())
     return base::UsageError("--max-runs: expected at least one run for each workload");
+  if (options_.walks && *options_.walks < project_.workloads().size())
+    return base::UsageError("--swarm: expected at least one walk for each workload");
   ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
   ASSIGN_OR_RETURN(const std::vector<protocol::FetchedImage> images,
                    FetchImages(project_.file(), pool_.sandbox.at(0), scratch_.name()));

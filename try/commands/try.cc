@@ -94,6 +94,20 @@ std::vector<RunIndex> QueueRuns(const std::vector<Trial*>& planned, const TryOpt
   return order;
 }
 
+// Queues random walks instead of the plans, and prints their cost.
+void QueueWalks(const Trials& trials, uint32_t count, Progress& progress) {
+  std::vector<PlanSummary> plans;
+  for (size_t at = 0; at < trials.size(); ++at) {
+    Trial& trial = *trials[at];
+    if (!trial.executor) continue;
+    Selection selection = SelectWalks(count, at, trials.size(), trial.session);
+    plans.push_back(selection.summary);
+    trial.executor->Queue(std::move(selection));
+    progress.Add(trial.session);
+  }
+  for (const std::string& line : CostOf(plans, /*may_shorten=*/false)) base::Warn(line);
+}
+
 // Executes ever longer prefixes of `order`, and leaves the last part to Finish. Following the order
 // run by run would take a new set-up for most runs.
 void TakeTurns(const std::vector<Trial*>& planned, const std::vector<RunIndex>& order) {
@@ -149,8 +163,11 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
 
   ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), options, tester));
   const std::vector<Trial*> planned = PlannedAmong(trials);
-  const std::vector<RunIndex> order = QueueRuns(planned, options, tester.progress());
-  TakeTurns(planned, order);
+  if (options.walks) {
+    QueueWalks(trials, *options.walks, tester.progress());
+  } else {
+    TakeTurns(planned, QueueRuns(planned, options, tester.progress()));
+  }
   std::vector<Result> results;
   for (auto& trial : trials) results.push_back(Finish(std::move(trial), options, tester));
 

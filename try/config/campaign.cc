@@ -38,6 +38,8 @@ std::string LabelOf(const Step& step) {
       return "expect " + step.expect();
     case Step::kRun:
       return "run a client";
+    case Step::kUpgrade:
+      return "upgrade the controller";
     case Step::ACTION_NOT_SET:
       break;
   }
@@ -57,10 +59,16 @@ std::vector<std::string> StepNamesOf(const Campaign& campaign) {
     } else if (patch.has_merge()) {
       absl::StrAppend(&name, " ", patch.merge());
     }
+    if (step.has_propagation()) absl::StrAppend(&name, " (", step.propagation(), ")");
+    if (step.has_when()) absl::StrAppend(&name, " when ", step.when());
     const int count = ++counts[name];
     names.push_back(count == 1 ? name : absl::StrCat(name, " (", count, ")"));
   }
   return names;
+}
+
+bool HasUpgradeStep(const Campaign& campaign) {
+  return std::ranges::any_of(campaign.steps(), &Step::has_upgrade);
 }
 
 }  // namespace try_::config

@@ -32,6 +32,9 @@ std::string LabelOf(const Step& step);
 // of ChangesOf. They are distinct, and only an equal step before it changes that of a step.
 std::vector<std::string> StepNamesOf(const Campaign& campaign);
 
+// Returns whether the workload starts with the old version, and upgrades it in a step.
+bool HasUpgradeStep(const Campaign& campaign);
+
 }  // namespace try_::config
 
 #endif  // TRY_CONFIG_CAMPAIGN_H_

@@ -97,6 +97,15 @@ void StoreScalar(const Yaml& value, const Field& field, Message& message) {
                       : access.SetString(&message, &field, text);
 }
 
+// Returns why the keys of a step do not fit together, or "".
+std::string ProblemOf(const Step& step) {
+  if (step.has_propagation() && !step.has_delete_()) return "`propagation` needs `delete`";
+  if (step.has_when() && (step.has_expect() || step.has_run()))
+    return "`expect` and `run` wait for convergence, so they cannot have `when`";
+  if (step.has_upgrade() && !step.upgrade()) return "expected `upgrade: true`";
+  return "";
+}
+
 // Fills a File from a document. Each function reads `value`, which is at `path`.
 class Reader {
  public:
@@ -124,8 +133,11 @@ class Reader {
         return Check("the key " + KeyOf(*field) + " is missing", path, *field);
     }
     const auto is_present = [&](const std::string& key) { return value.contains(key); };
-    if (exclusive.empty() || absl::c_count_if(exclusive, is_present) == 1) return absl::OkStatus();
-    return file_.Error(path, "expected exactly one of " + absl::StrJoin(exclusive, ", "));
+    if (!exclusive.empty() && absl::c_count_if(exclusive, is_present) != 1)
+      return file_.Error(path, "expected exactly one of " + absl::StrJoin(exclusive, ", "));
+    const auto* step = dynamic_cast<const Step*>(&message);
+    const std::string problem = step == nullptr ? "" : ProblemOf(*step);
+    return problem.empty() ? absl::OkStatus() : file_.Error(path, problem);
   }
 
  private:

@@ -40,6 +40,16 @@ std::string TemplateOf(const Fault& fault) {
   return action.describe != nullptr ? action.describe(fault) : action.description;
 }
 
+Clause ClauseFrom(const std::string& text, const Fault& fault) {
+  if (fault.order() != 0)
+    return {Expanded(text, fault) + " (order ", absl::StrCat(fault.order()), ")"};
+  const std::vector<std::string> parts = absl::StrSplit(text, "$write");
+  const bool quotes_write = parts.size() > 1 && fault.trigger().has_write();
+  if (!quotes_write) return {Expanded(text, fault)};
+  return {Expanded(parts[0], fault), "\"" + LabelOf(fault.trigger().write()) + "\"",
+          Expanded(parts[1], fault)};
+}
+
 }  // namespace
 
 Fault FaultAction::At(const Trigger& trigger) const {
@@ -55,6 +65,7 @@ size_t RankOf(absl::string_view name) {
 }
 
 const FaultAction* FindAction(absl::string_view name) {
+  if (name == kUpgrade.name) return &kUpgrade;
   const size_t rank = RankOf(name);
   return rank < kFaultActions.size() ? kFaultActions[rank] : nullptr;
 }
@@ -65,18 +76,6 @@ const FaultAction& ActionOf(const Fault& fault) {
   const FaultAction* action = FindAction(fault.action());
   STOPGAP_CHECK(action != nullptr, "a fault has an unknown action");
   return *action;
-}
-
-const Fault* ClusterFaultIn(const Fault& fault) {
-  if (fault.has_background()) return &fault.background();
-  return ActionOf(fault).fails_cluster ? &fault : nullptr;
-}
-
-const Segment* ClusterFailureIn(const History& history) {
-  for (const Segment& segment : history) {
-    if (ClusterFaultIn(segment.request.fault) != nullptr) return &segment;
-  }
-  return nullptr;
 }
 
 std::string MissingPartOf(const Fault& fault) {
@@ -92,27 +91,16 @@ std::string MissingPartOf(const Fault& fault) {
   return "";
 }
 
-Clause ClauseOf(const Fault& fault) {
-  if (fault.has_background()) {
-    Fault alone = fault;
-    alone.clear_background();
-    Clause clause = ClauseOf(alone);
-    clause.before = absl::StrCat(Describe(fault.background()), "; then ", clause.before);
-    return clause;
-  }
-  const std::string text = TemplateOf(fault);
-  if (fault.order() != 0)
-    return {Expanded(text, fault) + " (order ", absl::StrCat(fault.order()), ")"};
-  const std::vector<std::string> parts = absl::StrSplit(text, "$write");
-  const bool quotes_write = parts.size() > 1 && fault.trigger().has_write();
-  if (!quotes_write) return {Expanded(text, fault)};
-  return {Expanded(parts[0], fault), "\"" + LabelOf(fault.trigger().write()) + "\"",
-          Expanded(parts[1], fault)};
-}
+Clause ClauseOf(const Fault& fault) { return ClauseFrom(TemplateOf(fault), fault); }
 
-std::string Describe(const Fault& fault) {
-  const Clause clause = ClauseOf(fault);
-  return absl::StrCat(clause.before, clause.detail, clause.after);
+std::string Describe(const Fault& fault) { return ClauseOf(fault).Text(); }
+
+Clause ClauseOf(const Fault& holder, const Fault& step) {
+  const char* text = ActionOf(holder).with_step;
+  STOPGAP_CHECK(text != nullptr, "the fault cannot hold up the controller");
+  Fault both = holder;
+  both.set_step_labels(step.step_labels());
+  return ClauseFrom(text, both);
 }
 
 }  // namespace try_

@@ -36,10 +36,11 @@ struct FaultAction {
   // eviction".
   const char* aftermath = "";
 
-  // Returns the faults for runs from the initial snapshot. Each fault is one run.
-  Faults (*plan)(const PlanInput&) = nullptr;
-  // Returns the faults for runs that restart the controller after a crash or a shutdown.
-  Faults (*plan_restart)(const RestartInput&) = nullptr;
+  // For an action that can hold up the controller: the description together with an early step.
+  const char* with_step = nullptr;
+
+  // Returns the lists that end in a fault with this action.
+  FaultLists (*plan)(const PlanInput&) = nullptr;
   // Says why a campaign has no run with this action although it is selected.
   const char* why_unplanned = "the controller makes no change that is in focus and not periodic";
   // Returns the runs that only --thorough plans, such as "at more than 2 writes", or "".
@@ -53,8 +54,7 @@ struct FaultAction {
   // Only the action's own name selects it. It is no fault of most clusters, and no controller can
   // hide its effect.
   bool must_be_named = false;
-  // The action goes on for minutes. It needs the virtual clock, and no crash follows it, because a
-  // snapshot does not hold its state.
+  // The action goes on for minutes. It needs the virtual clock.
   bool lasts = false;
   // --focus turns the action off, because its effect is not tied to one write.
   bool is_excluded_by_focus = false;
@@ -64,12 +64,12 @@ struct FaultAction {
 
   // Traits for the oracles and for rules.
 
-  // The controller's process ends, and a new run restarts it. Rules match the action as `crash`.
+  // The controller's process ends, and another one starts. Rules match a shutdown as `crash`.
   bool stops_controller = false;
   // The built-in controllers work before the controller starts, so the controller may miss states.
   // It starts in a new Pod.
   bool delays_start = false;
-  // Reads may return the objects of Fault.snapshot. Schedules record which state that is.
+  // Reads may return the objects as they were after Fault.stale_writes.
   bool serves_old_state = false;
   // The controller gets errors for reads, or for the trigger's write. The oracles repeat such a
   // fault to learn whether a differing field merely counts failures.
@@ -107,13 +107,6 @@ const FaultAction* FindAction(absl::string_view name);
 // Returns the fault's action, which must exist. An empty fault has an action without any trait.
 const FaultAction& ActionOf(const Fault& fault);
 
-// Returns the fault of the cluster that a run injects, alone or as the background of another fault.
-// Returns null if there is none.
-const Fault* ClusterFaultIn(const Fault& fault);
-
-// Returns the segment with such a fault, or null. A history has at most one.
-const Segment* ClusterFailureIn(const History& history);
-
 // Returns the index of the named action in kFaultActions, or the size of that list.
 size_t RankOf(absl::string_view name);
 
@@ -126,12 +119,17 @@ struct Clause {
   std::string before;
   std::string detail = {};  // The quoted write, or Fault.order for a race; otherwise empty.
   std::string after = {};
+
+  std::string Text() const { return before + detail + after; }
 };
 
 // These return a clause for reports, such as `the request "create Job default/a" is lost`. The
-// clause of an empty fault is empty.
+// clause of an empty fault is empty. try/faults/lists.h describes several faults.
 Clause ClauseOf(const Fault& fault);
 std::string Describe(const Fault& fault);
+
+// The same for `step`, an early step that comes while `holder` holds up the controller.
+Clause ClauseOf(const Fault& holder, const Fault& step);
 
 }  // namespace try_
 

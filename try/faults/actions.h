@@ -44,6 +44,8 @@ extern const FaultAction kSlowList;
 extern const FaultAction kStaleState;
 extern const FaultAction kUndoneWrite;
 extern const FaultAction kUnreadyPod;
+// It takes the place of a crash in a run that starts with the old version, so the list omits it.
+extern const FaultAction kUpgrade;
 
 // In the order in which the search starts them: the most productive and the cheapest first.
 inline constexpr std::array kFaultActions = {
@@ -68,13 +70,15 @@ Fault RaceWith(uint32_t order);
 // Returns the `early-step` fault that applies `count` steps before the controller starts.
 Fault StepsBeforeStart(uint32_t count);
 
-// Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
-// that the controller could observe, after each poll, and at each convergence point. Each has a
-// unique `crash_text`.
-std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
+// Returns the moments after the run's last fault at which the controller can crash: after each
+// significant write that it could observe, after each poll, and at each convergence point.
+// `targets` are the TargetsOf the run.
+std::vector<Stop> CrashesOf(const RunRecord& run, const std::vector<WriteTarget>& targets,
+                            SnapshotStore& snapshots);
 
-// Returns the crash at which the crashed `segment` ends. `targets` is TargetsOf its record.
-Fault CrashOf(const Segment& segment, const std::vector<WriteTarget>& targets);
+// Returns the faults of the actions that others build on.
+Faults DelayedWatchesIn(const PlanInput& input);
+Faults DowntimesAt(const RestartInput& input);
 
 }  // namespace try_
 

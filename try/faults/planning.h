@@ -6,19 +6,23 @@
 #ifndef TRY_FAULTS_PLANNING_H_
 #define TRY_FAULTS_PLANNING_H_
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "try/state/positions.h"
 #include "try/state/targets.h"
 
 namespace try_ {
 
 struct FaultAction;
-using Faults = std::vector<Fault>;
+
+// Each list makes one run. It has one fault, or also the fault that provides that one's moment.
+using FaultLists = std::vector<Faults>;
 
 struct PlannerOptions {
-  std::string start;                       // ID of the initial snapshot.
   std::vector<std::string> workload = {};  // A label for each step: "apply changed.yaml".
   bool thorough = false;                   // Inject all actions, at every target.
   std::vector<std::string> faults = {};    // The setting `faults`; see IsSelected.
@@ -29,32 +33,62 @@ struct PlannerOptions {
   bool has_images = false;
   bool has_virtual_clock = true;
   std::set<size_t> client_steps = {};  // The indexes of the `run` steps, which `early-step` skips.
+  // Any fault may follow any other, as in a random walk or a replay.
+  bool combines_all = false;
 };
 
-// The input for runs from the initial snapshot.
+// A moment at which the controller is down.
+struct Stop {
+  std::optional<Fault> fault;  // A crash or an upgrade. None if the run's last fault stops it.
+  Position position;
+  bool is_sampled = true;  // Whether another fault may come before the restart.
+};
+
+// The input for the faults that may follow those of a run.
 struct PlanInput {
   const PlannerOptions& options;
   SnapshotStore& snapshots;
-  const RunRecord& reference;        // The run without faults.
+  const RunRecord& reference;        // That run, which usually has no fault.
   std::vector<WriteTarget> targets;  // One for each of `reference.writes`.
+  std::vector<Stop> stops = {};
+  bool wants_only_stops = false;  // Each list must begin at one of `stops`.
 };
 
-// The input for runs that restart the controller.
-struct RestartInput {
-  const PlannerOptions& options;
-  SnapshotStore& snapshots;
-  const History& history;  // It ends in a crash or a shutdown.
+// The input for the faults AT_RESTART at one of those stops.
+struct RestartInput : PlanInput {
+  Position position = {};
 
-  const Segment& past() const { return history.back(); }
-  // Whether the history is a prefix of the reference run, so that the crash is its only fault.
+  // Returns the convergence point at which the controller stops, or null.
+  const protocol::Converged* point() const { return PointAt(reference, position); }
+  const Snapshot& state() const { return snapshots.Get(StateAt(reference, position)); }
   bool follows_only_a_crash() const {
-    return history.size() == 1 && !past().request.has_fault() && !past().request.old_version;
+    return !reference.request.old_version &&
+           (reference.request.faults.empty() || options.combines_all);
   }
-  // Whether that crash is also at a convergence point.
-  bool follows_only_an_idle_crash() const {
-    return follows_only_a_crash() && EndsConverged(past());
-  }
+  bool follows_only_an_idle_crash() const { return follows_only_a_crash() && point() != nullptr; }
 };
+
+// Returns a list for each fault of `plan`.
+FaultLists Singly(const PlanInput& input, absl::FunctionRef<Faults(const PlanInput&)> plan);
+
+// Returns a list for each sampled stop and each fault that `plan` has for it.
+FaultLists AtStops(const PlanInput& input, absl::FunctionRef<Faults(const RestartInput&)> plan);
+
+// Values for FaultAction::plan that apply those functions.
+template <Faults (*plan)(const PlanInput&)>
+FaultLists Each(const PlanInput& input) {
+  return Singly(input, plan);
+}
+template <Faults (*plan)(const RestartInput&)>
+FaultLists Each(const PlanInput& input) {
+  return AtStops(input, plan);
+}
+template <Faults (*plan)(const PlanInput&), Faults (*plan_at_stop)(const RestartInput&)>
+FaultLists Each(const PlanInput& input) {
+  FaultLists lists = Singly(input, plan);
+  lists.append_range(AtStops(input, plan_at_stop));
+  return lists;
+}
 
 // Returns whether --focus excludes a write of the run.
 bool IsFocused(const RunRecord& record);
@@ -62,7 +96,7 @@ bool IsFocused(const RunRecord& record);
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 
-// The next five functions return indexes of writes in ascending order. Two writes are "similar" if
+// The next six functions return indexes of writes in ascending order. Two writes are "similar" if
 // GroupOf is equal for them, such as two patches of one status that change the same fields. With
 // --thorough, these functions do not omit a write because it is similar to another.
 
@@ -78,6 +112,10 @@ std::vector<size_t> FirstOwnWrites(const PlanInput& input);
 // Those of FirstOwnWrites that create or update a child. A child is an object that only the
 // controller creates, that the user has not edited so far, and that lasts until convergence.
 std::vector<size_t> WritesToChildren(const PlanInput& input);
+
+// The commits to PostgreSQL that are made while a one-off Pod runs an image. Without --thorough,
+// the first and the last with each command tag in a step.
+std::vector<size_t> CommitsOfJobs(const PlanInput& input);
 
 // Keeps the first of `writes` for each verb, kind and subresource.
 std::vector<size_t> OncePerKind(const PlanInput& input, std::vector<size_t> writes);

@@ -46,10 +46,9 @@ Faults AtBusyVictims(const FaultAction& action, const PlanInput& input) {
 // The controller sees no event of what happens to these Pods.
 Faults AtUnwatchedVictims(const FaultAction& action, const RestartInput& input) {
   if (!input.follows_only_an_idle_crash()) return {};
-  const RunRecord& reference = *input.past().record;
-  const protocol::Converged& point = reference.converged[input.past().converged - 1];
-  if (!PodsFailAfter(point.step(), reference, input.options)) return {};
-  return ForVictims(action.At(AtStart(point.step())), Victims::kEachRole, point.running_pods(),
+  const protocol::Converged& point = *input.point();
+  if (!PodsFailAfter(point.step(), input.reference, input.options)) return {};
+  return ForVictims(action.At(AtRestart(point.step())), Victims::kEachRole, point.running_pods(),
                     input.options, input.snapshots);
 }
 
@@ -70,7 +69,7 @@ Faults AtRunningOneOffPods(const FaultAction& action, const PlanInput& input) {
 Faults AtEachAndAllIdlePods(const FaultAction& action, const PlanInput& input) {
   Faults faults = AtIdleVictims(action, input);
   if (faults.size() < 2 && !input.options.thorough) return faults;
-  for (const Fault& loss : kLostPods.plan(input)) faults.push_back(action.At(loss.trigger()));
+  for (const Faults& loss : kLostPods.plan(input)) faults.push_back(action.At(loss[0].trigger()));
   return faults;
 }
 
@@ -188,8 +187,8 @@ constexpr auto kPodTable = [] {
        .plan = AtIdleVictims},
       {.cell = {kDeleted, kWhileDown},
        .action = &kEvictedPod,
-       .moment = Trigger::START,
-       .plan_restart = DuringDowntime},
+       .moment = Trigger::AT_RESTART,
+       .plan_at_stop = DuringDowntime},
       {.cell = {kDeleted, kAtStep},
        .action = &kEvictedPod,
        .moment = Trigger::AFTER_WRITE,
@@ -208,8 +207,8 @@ constexpr auto kPodTable = [] {
        .plan = AtEachAndAllIdlePods},
       {.cell = {kFails, kWhileDown},
        .action = &kFailedPod,
-       .moment = Trigger::START,
-       .plan_restart = AtUnwatchedVictims},
+       .moment = Trigger::AT_RESTART,
+       .plan_at_stop = AtUnwatchedVictims},
       {.cell = {kFails, kAtStep},
        .action = &kFailedPod,
        .moment = Trigger::BEFORE_STEP,
@@ -225,8 +224,8 @@ constexpr auto kPodTable = [] {
        .plan = UnreadyWhileIdle},
       {.cell = {kUnready, kWhileDown},
        .action = &kUnreadyPod,
-       .moment = Trigger::START,
-       .plan_restart = UnreadyAtRestart},
+       .moment = Trigger::AT_RESTART,
+       .plan_at_stop = UnreadyAtRestart},
       {.cell = {kUnready, kAtStep},
        .action = &kUnreadyPod,
        .moment = Trigger::BEFORE_STEP,
@@ -261,8 +260,8 @@ Faults PlanPodFaults(const FaultAction& action, const PlanInput& input) {
 Faults PlanPodFaults(const FaultAction& action, const RestartInput& input) {
   Faults faults;
   for (const PodTableRow& row : kPodTable) {
-    if (row.action != &action || row.plan_restart == nullptr) continue;
-    for (const Fault& fault : row.plan_restart(action, input)) faults.push_back(fault);
+    if (row.action != &action || row.plan_at_stop == nullptr) continue;
+    for (const Fault& fault : row.plan_at_stop(action, input)) faults.push_back(fault);
   }
   return faults;
 }

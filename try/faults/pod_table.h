@@ -36,7 +36,7 @@ struct PodTableRow {
   Trigger::Moment moment = Trigger::START;  // Of the faults that the row plans.
   // A row with an action has one of these. They receive that action.
   Faults (*plan)(const FaultAction&, const PlanInput&) = nullptr;
-  Faults (*plan_restart)(const FaultAction&, const RestartInput&) = nullptr;
+  Faults (*plan_at_stop)(const FaultAction&, const RestartInput&) = nullptr;
   // Recognizes the row's faults, if the action has others at that moment.
   bool (*has)(const Fault&) = nullptr;
   const char* why_empty = nullptr;
@@ -48,10 +48,13 @@ absl::Span<const PodTableRow> PodTable();
 Faults PlanPodFaults(const FaultAction& action, const PlanInput& input);
 Faults PlanPodFaults(const FaultAction& action, const RestartInput& input);
 
-// A value for FaultAction::plan and for FaultAction::plan_restart.
-template <const FaultAction& action, typename Input>
-Faults FromPodTable(const Input& input) {
-  return PlanPodFaults(action, input);
+// A value for FaultAction::plan.
+template <const FaultAction& action>
+FaultLists FromPodTable(const PlanInput& input) {
+  FaultLists lists = Singly(input, [](const PlanInput& one) { return PlanPodFaults(action, one); });
+  lists.append_range(
+      AtStops(input, [](const RestartInput& one) { return PlanPodFaults(action, one); }));
+  return lists;
 }
 
 // Returns the cell that a fault tests, if it is in the table.

@@ -1,5 +1,6 @@
 #include "try/faults/pods.h"
 
+#include <algorithm>
 #include <map>
 
 #include "absl/algorithm/container.h"
@@ -30,8 +31,7 @@ const Object* PodCreatedBy(size_t index, const PlanInput& input) {
   const WriteRecord& write = input.reference.writes[index];
   if (KindOf(write) != "/Pod" || !IsSignificant(write) || write.by() == WriteRecord::USER)
     return nullptr;
-  const Segment run = WholeRun({.snapshot = input.options.start}, input.reference);
-  const Snapshot& before = input.snapshots.Get(StateBefore(run, index));
+  const Snapshot& before = input.snapshots.Get(StateBefore(input.reference, index));
   for (const auto& [subject, object] : input.snapshots.Get(write.snapshot()).objects) {
     if (subject.kind == "Pod" && before.FindUid(object->uid) == nullptr) return object;
   }
@@ -238,6 +238,51 @@ Faults AtInitContainers(const FaultAction& action, const PlanInput& input) {
       fault.set_container(container);
       if (!absl::c_linear_search(faults, fault)) faults.push_back(fault);
     }
+  }
+  return faults;
+}
+
+std::vector<RealContainer> RunningWorkIn(const Snapshot& state, const PlanInput& input) {
+  const auto& images = input.reference.observations.real_images();
+  std::vector<RealContainer> running;
+  for (const auto& [subject, pod] : state.objects) {
+    if (subject.kind != "Pod" || pod->is_deleting || pod->Text("spec.restartPolicy") == "Always")
+      continue;
+    for (const auto& [path, value] : pod->fields) {
+      absl::string_view name = path;
+      const bool is_init = absl::ConsumePrefix(&name, "spec.initContainers[");
+      if (!(is_init || absl::ConsumePrefix(&name, "spec.containers[")) ||
+          !absl::ConsumeSuffix(&name, "].image") || !std::ranges::contains(images, value.text))
+        continue;
+      const char* statuses = is_init ? "initContainerStatuses" : "containerStatuses";
+      if (pod->Text(absl::StrCat("status.", statuses, "[", name, "].started")) == "true")
+        running.push_back({pod, std::string(name)});
+    }
+  }
+  return running;
+}
+
+Faults AtRealWork(const FaultAction& action, const PlanInput& input) {
+  if (input.reference.observations.real_images().empty()) return {};
+  Faults faults;
+  const auto add = [&](const Trigger& trigger, const RealContainer& container) {
+    Fault fault = action.At(trigger);
+    fault.set_pod(PodPatternOf(container.pod->family));
+    fault.set_container(container.name);
+    if (!std::ranges::contains(faults, fault)) faults.push_back(std::move(fault));
+  };
+  std::set<std::pair<Subject, std::string>> seen;
+  for (const WriteRecord& write : input.reference.writes) {
+    if (KindOf(write) != "/Pod" || !IsFaultTarget(write)) continue;
+    for (const RealContainer& one : RunningWorkIn(input.snapshots.Get(write.snapshot()), input)) {
+      if (seen.emplace(one.pod->stem, one.name).second || input.options.thorough)
+        add(BeforeStep(write.step()), one);
+    }
+  }
+  for (const size_t i : CommitsOfJobs(input)) {
+    const Snapshot& state = input.snapshots.Get(input.reference.writes[i].snapshot());
+    for (const RealContainer& one : RunningWorkIn(state, input))
+      add(AfterWrite(input.targets[i]), one);
   }
   return faults;
 }

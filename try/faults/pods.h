@@ -52,6 +52,18 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
 // creates the Pod. Of Pods whose names differ only in numbers, the first stands for all.
 Faults AtInitContainers(const FaultAction& action, const PlanInput& input);
 
+struct RealContainer {
+  const Object* pod;
+  std::string name;
+};
+
+// Returns the containers of one-off Pods that run an image in `state`.
+std::vector<RealContainer> RunningWorkIn(const Snapshot& state, const PlanInput& input);
+
+// Returns a fault for each such container before the step that starts it, and another one after
+// each of CommitsOfJobs. Of Pods whose names differ only in numbers, the first stands for all.
+Faults AtRealWork(const FaultAction& action, const PlanInput& input);
+
 struct NewImage {
   std::string pod, image;  // As in Fault.
 };

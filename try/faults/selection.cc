@@ -82,7 +82,7 @@ absl::Status CheckFaultNames(const config::File& file, const config::Campaign& f
   const config::Field* selection = config::Campaign::descriptor()->FindFieldByName("faults");
   const config::Field* in_rule = config::FaultMatch::descriptor()->FindFieldByName("kind");
   for (const config::File::Value& value : file.values) {
-    const bool can_be_matched = value.text == kUpgrade || NamesAnyAction(value.text);
+    const bool can_be_matched = value.text == kUpgrade.name || NamesAnyAction(value.text);
     const bool is_unknown = (value.field == selection && !can_be_selected(value.text)) ||
                             (value.field == in_rule && !can_be_matched);
     if (is_unknown) return file.Error(value.path, UnknownName(value.text));

@@ -10,9 +10,6 @@
 
 namespace try_ {
 
-// In a rule, it names the crash of the old version.
-inline constexpr char kUpgrade[] = "upgrade";
-
 // Returns the name that users write, such as "watches".
 const char* NameOf(Family family);
 

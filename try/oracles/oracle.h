@@ -24,7 +24,6 @@
 namespace try_ {
 
 struct OracleOptions {
-  std::string start;                           // ID of the initial snapshot.
   std::vector<std::string> at_most_once = {};  // Substrings of commands that must not repeat.
   std::vector<config::Rule> rules = {};        // The user's.
   uint32_t horizon_seconds = 0;
@@ -60,12 +59,12 @@ class Oracle {
     examinations_.Limit(steps_max, unlimited);
   }
 
-  // `faults` are those of `history`. May execute other runs.
-  Verdict Check(const History& history, const InjectedFaults& faults);
+  // `faults` are those of `run`. May execute other runs.
+  Verdict Check(const RunRecord& run, const InjectedFaults& faults);
 
-  // Returns a hash of the history's last state and of the parts of its past that can turn a
+  // Returns a hash of the run's state at `end`, and of the parts of its past that can turn a
   // continuation into an error.
-  engine::Key128 KeyOf(const History& history);
+  engine::Key128 KeyOf(const RunRecord& run, const Position& end);
 
   // Returns the reason for each object and field whose value is not compared literally.
   std::map<Place, std::string> Exemptions() const;
@@ -84,33 +83,32 @@ class Oracle {
   Differences FindingsWithoutFaults();
   Permitted AfterRestarts(int64_t step);
   void MarkCleanedUp(const Stage& expected, const Stage& stage, Differences& differences);
-  Differences Compare(const Stage& expected, const Stage& stage, const History& history,
+  Differences Compare(const Stage& expected, const Stage& stage, const RunRecord& run,
                       const Trace& trace);
-  void Qualify(const Permitted& permitted, const Stage& stage, const History& history,
+  void Qualify(const Permitted& permitted, const Stage& stage, const RunRecord& run,
                const Trace& trace, Differences& differences);
   void MarkMissedEdits(const Stage& expected, const Stage& stage, const Trace& trace,
                        Differences& differences);
-  bool RecursWithOtherInputs(const Place& place, const std::string& value, const Segment& last);
+  bool RecursWithOtherInputs(const Place& place, const std::string& value, const RunRecord& run);
   void NoteRepeatedCommands(const Stage& expected, const Stage& stage);
-  Differences Constants(const Stage& expected, const Stage& stage, const Segment& last);
+  Differences Constants(const Stage& expected, const Stage& stage, const RunRecord& run);
   bool WouldExcuse(Qualifier qualifier, Difference one, const Circumstances& around) const;
   void MarkRecords(Qualifier qualifier, absl::FunctionRef<bool(const Difference&)> holds,
                    const Circumstances& around, Differences& differences);
-  Differences CompareWithOtherRuns(const Stage& stage, const History& history, const Trace& trace,
+  Differences CompareWithOtherRuns(const Stage& stage, const RunRecord& run, const Trace& trace,
                                    const Circumstances& around);
-  Differences ErrorsOfExperiment(const History& history, const InjectedFaults& faults);
-  Differences CheckStage(const Stage& stage, const History& history, const Trace& trace,
+  Differences ErrorsOfExperiment(const RunRecord& run, const InjectedFaults& faults);
+  Differences CheckStage(const Stage& stage, const RunRecord& run, const Trace& trace,
                          const Circumstances& around);
-  Verdict CheckRequirements(const History& history, const InjectedFaults& faults);
+  Verdict CheckRequirements(const RunRecord& run, const InjectedFaults& faults);
   Verdict Decide(std::vector<std::pair<Difference, Circumstances>> all);
-  bool HasDifference(const History& history);
-  bool IsNeverRepaired(const History& history);
-  std::optional<Difference> RepairByRestart(const History& history);
-  void HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const;
+  bool HasDifference(const RunRecord& run);
+  bool IsNeverRepaired(const RunRecord& run);
+  std::optional<Difference> RepairByRestart(const RunRecord& run);
+  void HashState(size_t stops, const Snapshot& state, base::Hasher& hasher) const;
   void HashEffects(const Stage& stage, base::Hasher& hasher) const;
 
   const RunRecord& reference_;
-  const Segment whole_reference_;
   const uint32_t horizon_seconds_;
   const StuckDeletions endless_deletions_;
   SnapshotStore& snapshots_;

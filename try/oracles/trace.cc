@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "try/state/entries.h"
+#include "try/state/positions.h"
 
 namespace try_ {
 namespace {
@@ -183,41 +184,47 @@ void Tracer::Advance(const std::string& snapshot, Trace& trace) {
   stage.state = &after;
 }
 
-Trace Tracer::TraceOf(const History& history) {
-  Trace trace = {{.before = &snapshots_.Get(start_), .state = &snapshots_.Get(start_)}};
-  for (const Segment& segment : history) {
-    const RunRecord& run = *segment.record;
-    int64_t changed_ms = 0, longest_ms = 0;
-    for (size_t at = 0, point = 0;; ++at) {
-      for (; point < segment.converged && run.converged[point].writes() <= at; ++point) {
-        Advance(run.converged[point].snapshot(), trace);
-        trace.back().converged = &run.converged[point];
-        if (const int view = run.converged[point].view(); view < run.observations.views_size())
-          trace.back().view = &run.observations.views(view);
-        trace.back().delay_ms = run.converged[point].delay_ms();
+Trace Tracer::TraceOf(const RunRecord& run) {
+  Trace trace = TraceUpTo(EndOf(run), run);
+  if (snapshots_.KeyOf(run.snapshot) != trace.back().state->key) Advance(run.snapshot, trace);
+  return trace;
+}
+
+Trace Tracer::TraceUpTo(const Position& end, const RunRecord& run) {
+  const Snapshot* initial = &snapshots_.Get(run.initial_snapshot());
+  Trace trace = {{.before = initial, .state = initial}};
+  int64_t changed_ms = 0, longest_ms = 0;
+  const auto on_start = [&](const protocol::Start& start) {
+    changed_ms = start.ms();
+    longest_ms = 0;
+  };
+  const auto on_point = [&](const protocol::Converged& point) {
+    Advance(point.snapshot(), trace);
+    trace.back().converged = &point;
+    if (const int view = point.view(); view < run.observations.views_size())
+      trace.back().view = &run.observations.views(view);
+    trace.back().delay_ms = point.delay_ms();
+  };
+  const auto on_write = [&](size_t at) {
+    const WriteRecord& write = run.writes[at];
+    if (write.snapshot().empty()) return;
+    const bool by_user = write.by() == WriteRecord::USER;
+    Stage& stage = OpenStage(write.step() + (by_user ? 1 : 0), trace);
+    if (by_user) {
+      if (write.verb() == "delete") stage.last_deletion = stage.last;
+      stage.after_early_deletion |= write.verb() == "delete" && stage.is_coalesced();
+      changed_ms = write.ms();
+      longest_ms = 0;
+    } else if (write.changed() && !write.periodic()) {
+      const int64_t gap_ms = write.ms() - std::exchange(changed_ms, write.ms());
+      if (gap_ms > longest_ms && !write.election()) {
+        longest_ms = gap_ms;
+        stage.stalled = stage.state;
       }
-      if (at == segment.writes) break;
-      const WriteRecord& write = run.writes[at];
-      if (write.snapshot().empty()) continue;
-      const bool by_user = write.by() == WriteRecord::USER;
-      Stage& stage = OpenStage(write.step() + (by_user ? 1 : 0), trace);
-      if (by_user) {
-        if (write.verb() == "delete") stage.last_deletion = stage.last;
-        stage.after_early_deletion |= write.verb() == "delete" && stage.is_coalesced();
-        changed_ms = write.ms();
-        longest_ms = 0;
-      } else if (write.changed() && !write.periodic()) {
-        const int64_t gap_ms = write.ms() - std::exchange(changed_ms, write.ms());
-        if (gap_ms > longest_ms && !write.election()) {
-          longest_ms = gap_ms;
-          stage.stalled = stage.state;
-        }
-      }
-      Advance(write.snapshot(), trace);
     }
-    if (snapshots_.KeyOf(segment.snapshot) != trace.back().state->key)
-      Advance(segment.snapshot, trace);
-  }
+    Advance(write.snapshot(), trace);
+  };
+  Visit(run, end, {on_start, on_point, on_write});
   return trace;
 }
 

@@ -87,12 +87,13 @@ bool ManagesPods(const std::string& kind);
 
 class Tracer {
  public:
-  // `start` is the ID of the initial snapshot. The store's mask must not change after a TraceOf.
-  Tracer(SnapshotStore& snapshots, std::string start, std::vector<std::string> at_most_once)
-      : snapshots_(snapshots), start_(std::move(start)), at_most_once_(std::move(at_most_once)) {}
+  // The store's mask must not change after a TraceOf.
+  Tracer(SnapshotStore& snapshots, std::vector<std::string> at_most_once)
+      : snapshots_(snapshots), at_most_once_(std::move(at_most_once)) {}
 
-  // Returns at least one stage.
-  Trace TraceOf(const History& history);
+  // These return at least one stage.
+  Trace TraceOf(const RunRecord& run);
+  Trace TraceUpTo(const Position& end, const RunRecord& run);
 
   struct Change {
     Effect effect;
@@ -104,7 +105,6 @@ class Tracer {
   void Advance(const std::string& snapshot, Trace& trace);
 
   SnapshotStore& snapshots_;
-  const std::string start_;
   const std::vector<std::string> at_most_once_;
   using Transition = std::pair<const Snapshot*, const Snapshot*>;  // Before and after.
   std::map<Transition, std::vector<Change>> changes_;              // A cache.

@@ -101,10 +101,10 @@ class Differ {
 
 using HistorySteps = std::vector<HistoryStep>;
 
-// Fills `steps` from `all`, the steps of `history`.
-void AddRunSteps(const History& history, const HistorySteps& all, SnapshotStore& snapshots,
+// Fills `steps` from `all`, the steps of `run`.
+void AddRunSteps(const RunRecord& run, const HistorySteps& all, SnapshotStore& snapshots,
                  Differ& differ, RunSteps& steps) {
-  std::string before = history[0].request.snapshot;
+  std::string before = run.initial_snapshot();
   RunNames names;
   RunNames::Replacements old_names = names.Add(snapshots.Get(before));
   for (const HistoryStep& step : all) {
@@ -143,15 +143,9 @@ void Align(const HistorySteps& left, const HistorySteps& right, reports::Compari
 }
 
 // Returns the snapshot at the last convergence point after a workload step, or else the last one.
-std::string StateAfterStep(const History& history, int64_t step) {
-  std::string snapshot = history.back().snapshot;
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.converged; ++i) {
-      if (segment.record->converged[i].step() == step)
-        snapshot = segment.record->converged[i].snapshot();
-    }
-  }
-  return snapshot;
+std::string StateAfterStep(const RunRecord& run, int64_t step) {
+  const protocol::Converged* point = LastPointAfter(step, run);
+  return point != nullptr ? point->snapshot() : run.snapshot;
 }
 
 void RedactJson(const Environment& redactor, const std::string& kind, const std::string& path,
@@ -205,15 +199,11 @@ std::string ReplayCommandOf(const SavedSchedule& saved) {
 
 }  // namespace
 
-std::string LogWithSteps(const History& history, SnapshotStore& snapshots) {
+std::string LogWithSteps(const RunRecord& run, SnapshotStore& snapshots) {
   std::string text;
-  std::vector<std::string> log;
-  size_t line = 0, number = 0, segment = history.size();
-  for (const HistoryStep& step : StepsOf(history, snapshots)) {
-    if (std::exchange(segment, step.segment) != step.segment) {
-      log = snapshots.LogOf(*history[segment].record);
-      line = 0;
-    }
+  const std::vector<std::string> log = snapshots.LogOf(run);
+  size_t line = 0, number = 0;
+  for (const HistoryStep& step : StepsOf(run, snapshots)) {
     for (const size_t end = std::min(step.log_lines, log.size()); line < end; ++line)
       absl::StrAppend(&text, log[line], "\n");
     absl::StrAppend(&text, "---- step ", number++, ", ", step.actor, ": ", step.label, "\n");
@@ -227,19 +217,18 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
                  reports::CauseReport& report) {
   SnapshotStore& snapshots = search.session.snapshots();
   const RunResult& failing = search.exploration.results[cause.results[0]];
-  const History reference = {
-      WholeRun({.snapshot = search.session.opened().snapshot()}, *search.reference.run)};
+  const RunRecord& reference = *search.reference.run;
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
-  const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
-    const HistorySteps all = StepsOf(history, snapshots);
-    AddRunSteps(history, all, snapshots, differ, steps);
+  const auto add = [&](const std::string& name, const RunRecord& run, RunSteps& steps) {
+    const HistorySteps all = StepsOf(run, snapshots);
+    AddRunSteps(run, all, snapshots, differ, steps);
     reports::CauseReport::File& objects = *report.add_files();
     objects.set_suffix(name + ".objects.json");
-    objects.set_content(ObjectsFile(snapshots.StoredObjects(history.back().snapshot), redactor));
+    objects.set_content(ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
     return all;
   };
-  const HistorySteps right = add("", failing.history, *comparison.mutable_failing());
+  const HistorySteps right = add("", *failing.run, *comparison.mutable_failing());
   const HistorySteps left = add(".reference", reference, *comparison.mutable_reference());
   Align(left, right, comparison);
 
@@ -247,7 +236,7 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
   comparison.set_workload_step(static_cast<uint32_t>(step));
   *comparison.mutable_state() =
       differ.Diff({snapshots.Get(StateAfterStep(reference, step))},
-                  {snapshots.Get(StateAfterStep(failing.history, step))}, Differ::Match::kByTitle);
+                  {snapshots.Get(StateAfterStep(*failing.run, step))}, Differ::Match::kByTitle);
 }
 
 SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
@@ -277,15 +266,14 @@ SavedReference SaveReference(const std::string& schedule_dir, const SearchView& 
   trace.set_title(title);
   reports::Comparison& steps = *trace.mutable_comparison();
   Differ differ;
-  const History history = {WholeRun({.snapshot = search.session.opened().snapshot()}, run)};
-  const HistorySteps all = StepsOf(history, snapshots);
-  AddRunSteps(history, all, snapshots, differ, *steps.mutable_reference());
+  const HistorySteps all = StepsOf(run, snapshots);
+  AddRunSteps(run, all, snapshots, differ, *steps.mutable_reference());
   Align(all, {}, steps);
   redactor.RedactFields(page);
   const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
   if (path.empty()) return {};
   const bool has_log = wanted == ReferenceLog::kSaved;
-  if (has_log) directory.Save("reference.log", redactor.Redact(LogWithSteps(history, snapshots)));
+  if (has_log) directory.Save("reference.log", redactor.Redact(LogWithSteps(run, snapshots)));
   directory.Save("reference.objects.json",
                  ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
   directory.Save("reference.events.json", ObjectsFile(snapshots.EventsOf(run), redactor));

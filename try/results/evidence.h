@@ -19,7 +19,7 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
                  reports::CauseReport& report);
 
 // Returns the controller's whole output, in which a line marks each step. It is not redacted.
-std::string LogWithSteps(const History& history, SnapshotStore& snapshots);
+std::string LogWithSteps(const RunRecord& run, SnapshotStore& snapshots);
 
 // A log may show a Secret in any encoding, so it stays out of the files that CI uploads.
 enum class ReferenceLog : uint8_t { kOmitted, kSaved };

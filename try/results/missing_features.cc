@@ -58,7 +58,7 @@ void AddMissingFeatures(const SearchView& search, reports::Result& result) {
     CollectHarmlessObstacles(search.reference, notes);
   }
   for (const RunResult& run : search.exploration.results) {
-    for (const Segment& segment : run.history) CollectMissingFeatures(*segment.record, notes);
+    CollectMissingFeatures(*run.run, notes);
   }
   for (const std::string& warning : search.reference.health.warnings)
     notes.insert(kWarningNote + warning);

@@ -52,7 +52,7 @@ void Output::WarnOfEach(const std::string& label, const std::vector<std::string>
 void Output::WarnOfBug(const std::string& prefix, const RunResult& bug,
                        const std::string& replay) const {
   const std::string line = Redactor().Redact(
-      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.history)));
+      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.run->request)));
   base::Warn(
       absl::StrCat(prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
 }
@@ -121,7 +121,7 @@ void Output::PrintHistory(const RunResult& run, const std::vector<std::string>& 
 }
 
 void Output::PrintLog(const RunResult& run) const {
-  Print(LogWithSteps(run.history, session_.snapshots()) + "\n");
+  Print(LogWithSteps(*run.run, session_.snapshots()) + "\n");
 }
 
 std::string Output::ProblemOf(const Reference& reference) const {
@@ -139,8 +139,7 @@ std::vector<std::string> Output::MissingEvidenceOf(const Reference& reference) c
 Texts Output::AssumptionsOf(const Reference& reference) const {
   const config::Campaign& campaign = session_.campaign();
   const RunRecord& run = *reference.run;
-  const PodHistory pods({WholeRun({.snapshot = session_.opened().snapshot()}, run)},
-                        session_.snapshots());
+  const PodHistory pods(run, session_.snapshots());
   const auto is_real = [&](const auto& field) {
     return absl::c_linear_search(run.observations.real_images(), field.second.text);
   };
@@ -190,7 +189,7 @@ reports::Result Output::ResultOfRepetition(const RunResult& run,
   result.mutable_campaign()->add_limits("reproduced exactly");
   reports::Check& check = *result.add_checks();
   check.set_group(reports::kControllerGroup);
-  check.set_name(Describe(run.history));
+  check.set_name(Describe(run.run->request));
   check.set_status(reports::Check::passed);
   finding.set_number(1);
   finding.add_seen_in(check.name());
@@ -201,7 +200,7 @@ reports::Result Output::ResultOfRepetition(const RunResult& run,
 }
 
 std::string Output::TextOfSchedule(schedule::Schedule schedule) const {
-  HideSecrets(Redactor(), *schedule.mutable_runs());
+  HideSecrets(Redactor(), *schedule.mutable_run());
   return FormatSchedule(std::move(schedule), environment());
 }
 

@@ -37,13 +37,13 @@ bool IsShared(const protocol::Frame& frame, const std::vector<const RunRecord*>&
 
 using ListedWrites = std::set<std::pair<std::string, std::string>>;  // Their lines and labels.
 
-void AddPlace(const char* role, const Segment& segment, size_t index, const SearchView& search,
+void AddPlace(const char* role, const RunRecord& run, size_t index, const SearchView& search,
               ListedWrites& listed, reports::CauseReport& finding) {
-  const WriteRecord& write = segment.record->writes[index];
+  const WriteRecord& write = run.writes[index];
   if (write.stack().empty()) return;
-  const int own = OwnFrameOf(write, {search.reference.run, segment.record});
+  const int own = OwnFrameOf(write, {search.reference.run, &run});
   const std::string source = SourceOf(write.stack(own));
-  const std::string label = LabelWithChanges(segment, index, search.session.snapshots());
+  const std::string label = LabelWithChanges(run, index, search.session.snapshots());
   if (!listed.emplace(source, label).second) return;
   reports::PlaceReport& place = *finding.add_where();
   place.set_what(absl::StrCat(role, " \"", label, "\""));
@@ -68,33 +68,30 @@ int OwnFrameOf(const WriteRecord& write, const std::vector<const RunRecord*>& ru
   return own;
 }
 
-std::optional<size_t> FaultedWriteIn(const Segment& segment) {
-  for (size_t i = 0; i < segment.writes; ++i) {
-    if (segment.record->writes[i].faulted()) return i;
+std::vector<size_t> FaultedWritesIn(const RunRecord& run) {
+  std::vector<size_t> writes;
+  for (const DescribedFault& fault : ClausesOf(run.request.faults)) {
+    if (const auto hit = WritesHitBy(fault.index, run); !hit.empty()) writes.push_back(hit[0]);
   }
-  if (segment.crashed && !EndsConverged(segment)) return segment.writes - 1;
-  return std::nullopt;
+  return writes;
 }
 
 void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseReport& finding) {
   SnapshotStore& snapshots = search.session.snapshots();
-  const History reference = {
-      WholeRun({.snapshot = search.session.opened().snapshot()}, *search.reference.run)};
+  const RunRecord& reference = *search.reference.run;
   std::optional<HarmfulWrite> harmful =
-      HarmfulWriteOf(run.Leading(), run.history, reference, snapshots);
+      HarmfulWriteOf(run.Leading(), *run.run, reference, snapshots);
   for (const Difference& other : run.differences) {
     if (!harmful && other.severity == run.Leading().severity && !IsIncidental(other))
-      harmful = HarmfulWriteOf(other, run.history, reference, snapshots);
+      harmful = HarmfulWriteOf(other, *run.run, reference, snapshots);
   }
   ListedWrites listed;
   if (harmful) {
-    AddPlace(harmful->is_omitted ? "the missing write" : "the harmful write", *harmful->segment,
+    AddPlace(harmful->is_omitted ? "the missing write" : "the harmful write", *harmful->run,
              harmful->index, search, listed, finding);
   }
-  for (const Segment& segment : run.history) {
-    if (const std::optional<size_t> index = FaultedWriteIn(segment))
-      AddPlace("the faulted write", segment, *index, search, listed, finding);
-  }
+  for (const size_t index : FaultedWritesIn(*run.run))
+    AddPlace("the faulted write", *run.run, index, search, listed, finding);
 }
 
 }  // namespace try_

@@ -12,9 +12,8 @@
 
 namespace try_ {
 
-// Returns the index of the write that the segment's fault has hit, or else of the write that its
-// crash follows. There is none for a fault such as a race.
-std::optional<size_t> FaultedWriteIn(const Segment& segment);
+// Returns the index of the first write that each of the run's faults has hit, if it has hit any.
+std::vector<size_t> FaultedWritesIn(const RunRecord& run);
 
 // Returns the index of the frame that identifies a write, which must have a stack. That is the
 // innermost one, unless it is a helper's: a line that `runs` also reach from another caller. Its

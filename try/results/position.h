@@ -4,14 +4,13 @@
 #define TRY_RESULTS_POSITION_H_
 
 #include "reports/result.pb.h"
-#include "try/search/exploration.h"
+#include "try/search/planner.h"
 
 namespace try_ {
 
-// Sets `check.write` and `check.fault` for the run `request` after `before`. The row is that of the
+// Sets `check.write` and `check.fault` for a run. The row is that of the
 // first fault. Both stay empty for the reference run.
-void SetPosition(const SearchView& search, const History& before, const RunRequest& request,
-                 reports::Check& check);
+void SetPosition(const RunRequest& request, reports::Check& check);
 
 }  // namespace try_
 

@@ -24,7 +24,7 @@ void AddPremises(const SearchView& search, reports::Result& result) {
   };
   add(*search.reference.run);
   for (const RunResult& run : search.exploration.results) {
-    for (const Segment& segment : run.history) add(*segment.record);
+    add(*run.run);
   }
 }
 

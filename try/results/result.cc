@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -59,16 +60,12 @@ const char* RequirementOf(OracleKind oracle) {
   STOPGAP_UNREACHABLE("the difference is no finding, or names its own requirement");
 }
 
-// Returns the description of the history's fault, unless it has several or none.
-std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapshots) {
-  if (FaultsIn(history).size() != 1) return std::nullopt;
-  const Segment& first = history[0];
-  if (!first.crashed) {
-    Fault fault = first.request.fault;
-    fault.clear_code();  // The list of schedules has the status codes.
-    return ClauseOf(fault);
-  }
-  return ClauseOf(CrashOf(first, TargetsOf(*first.record, snapshots)));
+// Returns the description of the run's fault, unless it has several or none.
+std::optional<Clause> OnlyFaultOf(RunRequest request) {
+  if (FaultsIn(request).size() != 1) return std::nullopt;
+  request.faults[0].clear_code();  // The list of schedules has the status codes.
+  request.faults[0].clear_replaces_pod();
+  return ClausesOf(request.faults)[0].clause;
 }
 
 // Moves the first difference of each step to the front. The screen shows only a few, and the many
@@ -111,11 +108,11 @@ reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
     absl::StrAppend(report.mutable_actual(), "; not repaired within the horizon of ",
                     search.session.campaign().horizon());
   }
-  for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
+  for (const std::string& fault : FaultsIn(run.run->request)) report.add_injected_faults(fault);
   for (const size_t at : cause.results)
     AddQuestions(search.exploration.results[at].questions, report);
   AddPlaces(run, search, report);
-  const std::string logged = FirstNewError(run.history, *search.reference.run);
+  const std::string logged = FirstNewError(*run.run, *search.reference.run);
   if (!absl::StrContains(report.actual(), logged)) report.set_logged_error(logged);
   report.set_faults(report.injected_faults_size());
   return report;
@@ -129,13 +126,10 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   const auto steps_to_harm = absl::MakeSpan(steps).subspan(0, run.Leading().step + 1);
   std::string key = InstallationOf(campaign) + absl::StrJoin(steps_to_harm, "\n");
   std::string sites;
-  for (const Segment& segment : run.history) {
-    if (const auto index = FaultedWriteIn(segment))
-      sites += CallSiteOf(segment.record->writes[*index]);
-  }
+  for (const size_t index : FaultedWritesIn(*run.run)) sites += CallSiteOf(run.run->writes[index]);
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
-    absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(), fault.pod(),
+    absl::StrAppend(&key, fault.action(), injected.holder, fault.code(), fault.pod(),
                     fault.seconds(), PlaceKeyOf(injected));
   }
   for (const Root& root : run.roots) {
@@ -149,10 +143,10 @@ void AddTriggers(const SearchView& search, const Cause& cause, const Environment
   for (const size_t at : cause.results) {
     const RunResult& run = search.exploration.results[at];
     schedule::Trigger trigger =
-        TriggerOf(ScheduleOf(run.history, search.session.snapshots()), search.session.campaign());
-    trigger.set_faults(redactor.Redact(Describe(run.history)));
+        TriggerOf(ScheduleOf(*run.run, search.session.snapshots()), search.session.campaign());
+    trigger.set_faults(redactor.Redact(Describe(run.run->request)));
     trigger.set_harm(HarmIdOf(run.Leading(), redactor));
-    HideSecrets(redactor, *trigger.mutable_runs());
+    HideSecrets(redactor, *trigger.mutable_run());
     reports::ShardFinding::Trigger& added = *finding.add_triggers();
     added.set_key(TriggerKeyOf(run, search.session.campaign(), redactor));
     added.add_cost(trigger.steps_size());
@@ -165,7 +159,7 @@ void AddTriggers(const SearchView& search, const Cause& cause, const Environment
 reports::CauseReport CauseOf(const SearchView& search, const Cause& cause) {
   reports::CauseReport report = SummaryOf(search, cause);
   for (const size_t run : cause.results)
-    report.add_seen_in(Describe(search.exploration.results[run].history));
+    report.add_seen_in(Describe(search.exploration.results[run].run->request));
   *report.mutable_timeline() =
       TimelineOf(search.exploration.results[cause.results[0]], search.session.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
@@ -201,19 +195,18 @@ std::string HealthyText(std::vector<std::string> places) {
 void AddChecks(const SearchView& search, reports::Result& result) {
   std::set<std::string> names;
   for (const RunResult& run : search.exploration.results) {
-    const std::string name = Describe(run.history);
+    const std::string name = Describe(run.run->request);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
     check->set_group(reports::kControllerGroup);
     check->set_name(name);
-    SetPosition(search, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
-                *check);
+    SetPosition(run.run->request, *check);
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
     for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
     check->set_status(reports::Check::passed);
     check->set_message(HealthyText(UnjudgedPlacesOf(run)));
     if (run.differences.empty()) continue;
-    if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.session.snapshots())) {
+    if (const std::optional<Clause> clause = OnlyFaultOf(run.run->request)) {
       check->mutable_only_fault()->set_before(clause->before);
       check->mutable_only_fault()->set_detail(clause->detail);
       check->mutable_only_fault()->set_after(clause->after);
@@ -247,7 +240,7 @@ void AddUntested(const SearchView& search, reports::Result& result) {
     check->set_untested(true);
     check->set_message(ExplanationOf(fault));
     check->mutable_position()->Assign(fault.position.begin(), fault.position.end());
-    SetPosition(search, fault.run.before, fault.run.request, *check);
+    SetPosition(fault.run, *check);
   }
 }
 
@@ -274,12 +267,10 @@ void AddCounts(const SearchView& search, reports::Result& result) {
   report.set_service_account(search.session.opened().service_account());
   std::map<std::string, size_t> counts;  // By action. Conclude sorts them.
   for (const RunResult& run : search.exploration.results) {
-    const PlannedRun last = {{run.history.begin(), run.history.end() - 1},
-                             run.history.back().request};
-    const bool is_plain_start = !last.request.has_fault();
-    if (is_plain_start && last.before.empty()) continue;
-    const bool is_upgrade = is_plain_start && last.before.back().request.old_version;
-    ++counts[is_upgrade ? kUpgrade : ActionOf(last).name];
+    const Faults& faults = run.run->request.faults;
+    const size_t counted = run.run->request.walk != 0 ? faults.size() : 1;
+    for (const Fault& fault : faults | std::views::reverse | std::views::take(counted))
+      ++counts[fault.action()];
   }
   for (const auto& [action, count] : counts) {
     reports::Figure& figure = *report.add_faults();
@@ -288,7 +279,7 @@ void AddCounts(const SearchView& search, reports::Result& result) {
   }
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
   const size_t runs = absl::c_count_if(search.exploration.results,
-                                       [](const RunResult& run) { return !run.repeats_history; });
+                                       [](const RunResult& run) { return !run.repeats_run; });
   reports::AddFigure(reports::kRunsFigure, std::max<size_t>(runs, 1) - 1, result);
 }
 
@@ -381,11 +372,11 @@ void AddSuccess(const SearchView& search, reports::Result& result) {
 // Names the kinds of which the controller creates objects that are not compared. If it creates
 // nothing else, a pass would say nothing about its work.
 void AddUncomparedKinds(const SearchView& search, reports::Result& result) {
-  const Segment run = WholeRun(RunWithoutFaults(search.session), *search.reference.run);
+  const RunRecord& run = *search.reference.run;
   Texts kinds;
   bool has_other_result = false;
-  for (size_t at = 0; at < run.writes; ++at) {
-    const WriteRecord& write = run.record->writes[at];
+  for (size_t at = 0; at < run.writes.size(); ++at) {
+    const WriteRecord& write = run.writes[at];
     const bool is_own = write.by() == WriteRecord::CONTROLLER;
     if (is_own && IsCreation(write) && !write.election()) {
       const bool is_compared = !ChangesUncomparedObject(run, at, search.session.snapshots());
@@ -429,7 +420,7 @@ void CopyCounts(const std::map<std::string, uint64_t>& counts,
 void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
   std::set<size_t> tested;  // Indexes in Selection::rated.
   for (const RunResult& run : search.exploration.results) {
-    if (!run.position.empty())
+    if (!run.position.empty() && run.run->request.walk == 0)
       tested.insert(search.exploration.selection.order.at(run.position[0]));
   }
   std::map<std::string, uint64_t> call_sites, steps, kinds;
@@ -454,6 +445,8 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
     campaign.set_selected_runs(search.exploration.selection.planned.size());
     campaign.set_planned_runs(search.exploration.selection.rated.size());
   }
+  if (search.exploration.selection.all_walks > 0) campaign.add_limits("only random walks");
+  if (search.exploration.has_walks_left) campaign.add_limits("the time budget has ended them");
   std::vector<std::string> kinds;  // The file and a flag may name the same one.
   for (const std::string& kind : search.session.campaign().faults()) {
     if (std::find(kinds.begin(), kinds.end(), kind) == kinds.end()) kinds.push_back(kind);

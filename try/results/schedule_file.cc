@@ -26,6 +26,7 @@
 #include "try/config/campaign.h"
 #include "try/oracles/rules/rules.h"
 #include "try/search/schedule.h"
+#include "try/search/schedule_v1.h"
 
 namespace try_ {
 namespace {
@@ -33,7 +34,7 @@ namespace {
 using google::protobuf::TextFormat;
 using schedule::Schedule;
 
-constexpr uint32_t kVersionOfSchedules = 1;
+constexpr uint32_t kVersionOfSchedules = 2;
 
 // See: https://protobuf.dev/reference/protobuf/textformat-spec/#header
 std::string ScheduleHeader() {
@@ -48,7 +49,7 @@ bool HasScheduleHeader(const std::string& text) {
   return without_blanks(text).starts_with(without_blanks(ScheduleHeader()));
 }
 
-std::string PrintFields(const Schedule& schedule) {
+std::string PrintFields(const google::protobuf::Message& schedule) {
   std::string text;
   const bool is_printed = TextFormat::PrintToString(schedule, &text);
   STOPGAP_CHECK(is_printed, "a schedule cannot be printed");
@@ -56,7 +57,7 @@ std::string PrintFields(const Schedule& schedule) {
 }
 
 // Returns the value of Schedule.sha256, which does not depend on the layout of a file.
-std::string ScheduleDigest(Schedule schedule) {
+std::string ScheduleDigest(auto schedule) {
   schedule.clear_sha256();
   return base::Sha256Hex(PrintFields(schedule));
 }
@@ -94,44 +95,59 @@ void EditStrings(google::protobuf::Message& message, StringEdit edit) {
 
 // Reports print these fields whole, so that they are redacted again. The finding keeps its
 // placeholders.
-void ExpandNames(const Environment& environment,
-                 google::protobuf::RepeatedPtrField<schedule::Run>& runs) {
+void ExpandNames(const Environment& environment, schedule::Run& run) {
   const auto expand = [&](const config::Field& field, const std::string& text) {
     const bool is_name = IsOneOf(field.name(), {"namespace", "name", "known_names", "subresource",
                                                 "pod", "container", "kind", "group"});
     return is_name ? environment.Expand(text) : text;
   };
-  for (schedule::Run& run : runs) EditStrings(run, expand);
+  EditStrings(run, expand);
 }
 
 absl::Status ErrorAtLine(const std::string& file, int line, absl::string_view problem) {
   return base::UsageError(file, ":", line, ": ", problem);
 }
 
-absl::Status CheckScheduledRuns(const Schedule& schedule, const std::string& file,
-                                const TextFormat::ParseInfoTree& locations) {
-  if (schedule.runs().empty()) return ErrorAtLine(file, 1, "expected at least one run");
-  const config::Field* runs = Schedule::descriptor()->FindFieldByNumber(Schedule::kRunsFieldNumber);
+// Returns the line of the element of a field, or else the first. `tree` may be null.
+int LineOf(const TextFormat::ParseInfoTree* tree, const google::protobuf::Descriptor& type,
+           int number, int index) {
+  const config::Field* field = type.FindFieldByNumber(number);
+  return tree == nullptr ? 1 : std::max(tree->GetLocation(field, index).line, 0) + 1;
+}
+
+// The fields of a file, in the form of the current version.
+struct Parsed {
+  Schedule schedule;
+  bool is_edited = false;
+  const google::protobuf::Descriptor* type = Schedule::descriptor();  // As it is written.
+};
+
+absl::Status CheckRunOf(const Parsed& parsed, const std::string& file,
+                        const TextFormat::ParseInfoTree& locations) {
+  const Schedule& schedule = parsed.schedule;
+  if (!schedule.has_run()) return ErrorAtLine(file, 1, "expected a run");
   const size_t steps = config::ChangesOf(schedule.campaign()).size();
-  for (int at = 0; at < schedule.runs_size(); ++at) {
-    const absl::Status status = CheckScheduledRun(schedule.runs(at), steps);
+  const config::Field* run = parsed.type->FindFieldByNumber(Schedule::kRunFieldNumber);
+  for (int at = 0; at < schedule.run().faults_size(); ++at) {
+    const absl::Status status = CheckScheduledFault(schedule.run(), at, steps);
     if (status.ok()) continue;
-    const int line = std::max(locations.GetLocation(runs, at).line, 0) + 1;
+    const int line = run->is_repeated()
+                         ? LineOf(&locations, *parsed.type, run->number(), 0)
+                         : LineOf(locations.GetTreeForNested(run, -1), *run->message_type(),
+                                  schedule::Run::kFaultsFieldNumber, at);
     return ErrorAtLine(file, line, status.message());
   }
   return absl::OkStatus();
 }
 
-absl::Status CheckTriggers(const Schedule& schedule, const std::string& file,
+absl::Status CheckTriggers(const Parsed& parsed, const std::string& file,
                            const TextFormat::ParseInfoTree& locations) {
-  const config::Field* field =
-      Schedule::descriptor()->FindFieldByNumber(Schedule::kTriggersFieldNumber);
-  for (int at = 0; at < schedule.triggers_size(); ++at) {
-    const schedule::Trigger& trigger = schedule.triggers(at);
-    const int line = std::max(locations.GetLocation(field, at).line, 0) + 1;
-    if (trigger.runs().empty()) return ErrorAtLine(file, line, "expected at least one run");
-    for (const schedule::Run& run : trigger.runs()) {
-      const absl::Status status = CheckScheduledRun(run, trigger.steps_size());
+  for (int at = 0; at < parsed.schedule.triggers_size(); ++at) {
+    const schedule::Trigger& trigger = parsed.schedule.triggers(at);
+    const int line = LineOf(&locations, *parsed.type, Schedule::kTriggersFieldNumber, at);
+    if (!trigger.has_run()) return ErrorAtLine(file, line, "expected a run");
+    for (int fault = 0; fault < trigger.run().faults_size(); ++fault) {
+      const absl::Status status = CheckScheduledFault(trigger.run(), fault, trigger.steps_size());
       if (!status.ok()) return ErrorAtLine(file, line, status.message());
     }
   }
@@ -152,7 +168,12 @@ void SetTriggers(const reports::ShardFinding& finding, Schedule& schedule) {
     schedule::Trigger& trigger = *schedule.add_triggers();
     // A replay rejects an empty trigger, whereas it would not miss an absent one.
     TextFormat::ParseInfoTree locations;
-    if (!engine::ParseTextProto(one->schedule(), "", trigger, locations).ok()) trigger.Clear();
+    if (schedule.version() == kVersionOfSchedules) {
+      if (!engine::ParseTextProto(one->schedule(), "", trigger, locations).ok()) trigger.Clear();
+    } else if (schedule_v1::Trigger old;
+               engine::ParseTextProto(one->schedule(), "", old, locations).ok()) {
+      trigger = Converted(old);
+    }
   }
 }
 
@@ -163,6 +184,19 @@ uint32_t VersionIn(const std::string& text) {
     if (absl::ConsumePrefix(&line, "version:") && absl::SimpleAtoi(line, &version)) return version;
   }
   return 1;
+}
+
+// Parses the fields of either version, and validates nothing.
+absl::StatusOr<Parsed> ParseFields(const std::string& text, const std::string& file,
+                                   TextFormat::ParseInfoTree& locations) {
+  if (VersionIn(text) == kVersionOfSchedules) {
+    Schedule schedule;
+    RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
+    return Parsed{schedule, schedule.sha256() != ScheduleDigest(schedule)};
+  }
+  schedule_v1::Schedule old;
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, old, locations));
+  return Parsed{Converted(old), old.sha256() != ScheduleDigest(old), old.GetDescriptor()};
 }
 
 // Removes the values of a rule's key that are no longer defined, and so match no difference.
@@ -186,32 +220,32 @@ void UpgradeRules(config::Campaign& campaign) {
   }
 }
 
-absl::StatusOr<Schedule> ParseWithLocations(const std::string& saved, const std::string& file,
-                                            TextFormat::ParseInfoTree& locations) {
+absl::StatusOr<Parsed> ParseWithLocations(const std::string& saved, const std::string& file,
+                                          TextFormat::ParseInfoTree& locations) {
   const std::string text = engine::PlainText(saved);
   if (!HasScheduleHeader(text)) {
     return ErrorAtLine(file, 1,
                        absl::StrCat("expected the two header lines of a schedule of `try`; see ",
                                     Schedule::descriptor()->file()->name()));
   }
-  if (const uint32_t version = VersionIn(text); version != kVersionOfSchedules) {
-    return base::UsageError(file, ": expected schedule version ", kVersionOfSchedules, ", got ",
-                            version, "; replay it with the Stopgap that has saved it");
+  if (const uint32_t version = VersionIn(text); version < 1 || version > kVersionOfSchedules) {
+    return base::UsageError(file, ": expected schedule version 1 or ", kVersionOfSchedules,
+                            ", got ", version, "; replay it with the Stopgap that has saved it");
   }
   // A truncated line would explain a syntax error, so it is reported first.
   const int last_line = engine::LineAt(text, text.size());
   absl::Status truncated = ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
   if (!absl::StrContains(text, "sha256")) return truncated;
-  Schedule schedule;
-  RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
+  ASSIGN_OR_RETURN(Parsed parsed, ParseFields(text, file, locations));
+  const Schedule& schedule = parsed.schedule;
   if (schedule.sha256().empty()) return truncated;
-  RETURN_IF_ERROR(CheckTriggers(schedule, file, locations));
+  RETURN_IF_ERROR(CheckTriggers(parsed, file, locations));
   const bool is_regression =
-      !schedule.has_campaign() && schedule.runs().empty() && !schedule.triggers().empty();
-  if (is_regression) return schedule;
+      !schedule.has_campaign() && !schedule.has_run() && !schedule.triggers().empty();
+  if (is_regression) return parsed;
   if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
-  RETURN_IF_ERROR(CheckScheduledRuns(schedule, file, locations));
-  return schedule;
+  RETURN_IF_ERROR(CheckRunOf(parsed, file, locations));
+  return parsed;
 }
 
 // `prepare` edits the settings before they are validated.
@@ -219,18 +253,18 @@ absl::StatusOr<ScheduleFile> ParseAndValidate(const std::string& text, const std
                                               const Environment& environment,
                                               absl::FunctionRef<void(config::Campaign&)> prepare) {
   TextFormat::ParseInfoTree locations;
-  ASSIGN_OR_RETURN(Schedule schedule, ParseWithLocations(text, file, locations));
+  ASSIGN_OR_RETURN(Parsed parsed, ParseWithLocations(text, file, locations));
+  Schedule& schedule = parsed.schedule;
   if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
-  const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
   UpgradeRules(*schedule.mutable_campaign());
   prepare(*schedule.mutable_campaign());
-  ExpandNames(environment, *schedule.mutable_runs());
+  ExpandNames(environment, *schedule.mutable_run());
   const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
-      Schedule::descriptor()->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
+      parsed.type->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
   STOPGAP_CHECK(campaign_locations != nullptr, "the parser has not located the campaign");
   ASSIGN_OR_RETURN(config::File settings,
                    config::FromTextFormat(schedule.campaign(), file, *campaign_locations));
-  return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
+  return ScheduleFile{std::move(schedule), std::move(settings), parsed.is_edited};
 }
 
 bool IsAlphanumericOr(absl::string_view others, const std::string& word) {
@@ -276,16 +310,15 @@ schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campa
 
 schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campaign& workload) {
   const Environment environment({workload.env().begin(), workload.env().end()});
-  ExpandNames(environment, *trigger.mutable_runs());
+  ExpandNames(environment, *trigger.mutable_run());
   return trigger;
 }
 
-void HideSecrets(const Environment& redactor,
-                 google::protobuf::RepeatedPtrField<schedule::Run>& runs) {
+void HideSecrets(const Environment& redactor, schedule::Run& run) {
   const auto hide = [&](const config::Field& field, const std::string& text) {
-    return field.name() == "subresource" ? redactor.Redact(text) : text;
+    return IsOneOf(field.name(), {"subresource", "changes"}) ? redactor.Redact(text) : text;
   };
-  for (schedule::Run& run : runs) EditStrings(run, hide);
+  EditStrings(run, hide);
 }
 
 void RemoveKnownBugs(config::Campaign& campaign) {
@@ -298,10 +331,11 @@ void RemoveKnownBugs(config::Campaign& campaign) {
 
 void AddFindingToSchedule(reports::CauseReport& finding) {
   using google::protobuf::util::FieldMaskUtil;
-  Schedule schedule;
   TextFormat::ParseInfoTree locations;
   if (finding.schedule().empty()) return;
-  if (!engine::ParseTextProto(finding.schedule(), "", schedule, locations).ok()) return;
+  absl::StatusOr<Parsed> parsed = ParseFields(finding.schedule(), "", locations);
+  if (!parsed.ok()) return;
+  Schedule& schedule = parsed->schedule;
 
   google::protobuf::FieldMask description;
   FieldMaskUtil::FromString(
@@ -342,14 +376,14 @@ absl::StatusOr<ScheduleFile> ParseUntrustedSchedule(
 
 absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::string& file) {
   TextFormat::ParseInfoTree locations;
-  return ParseWithLocations(text, file, locations);
+  ASSIGN_OR_RETURN(Parsed parsed, ParseWithLocations(text, file, locations));
+  return std::move(parsed.schedule);
 }
 
 std::string ReplayArgumentsIn(const std::string& text) {
-  Schedule schedule;
   TextFormat::ParseInfoTree locations;
-  if (!engine::ParseTextProto(text, "", schedule, locations).ok()) return "";
-  return ReplayArgumentsOf(schedule);
+  const absl::StatusOr<Parsed> parsed = ParseFields(text, "", locations);
+  return parsed.ok() ? ReplayArgumentsOf(parsed->schedule) : "";
 }
 
 std::string ReplayArgumentsOf(const Schedule& schedule) {

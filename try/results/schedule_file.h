@@ -20,9 +20,8 @@ std::string FormatSchedule(schedule::Schedule schedule, const Environment& envir
 // Returns the trigger with placeholders for the values that `workload` inherits.
 schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campaign& workload);
 
-// Removes the values of Secrets from the paths and commands that triggers name.
-void HideSecrets(const Environment& redactor,
-                 google::protobuf::RepeatedPtrField<schedule::Run>& runs);
+// Removes the values of Secrets from the paths, commands and changes that triggers name.
+void HideSecrets(const Environment& redactor, schedule::Run& run);
 
 // Removes the rules that accept known bugs.
 void RemoveKnownBugs(config::Campaign& campaign);

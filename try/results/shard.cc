@@ -204,6 +204,8 @@ void DescribeShard(const SearchView& search, const Environment& environment,
   const Selection& selection = search.exploration.selection;
   reports::AddInput("--max-runs", absl::StrCat(selection.is_limited ? selection.order.size() : 0),
                     shard);
+  if (selection.all_walks > 0)
+    reports::AddInput("--swarm", absl::StrCat(selection.all_walks), shard);
   for (const std::string& label : selection.taken) shard.add_taken(environment.Redact(label));
   for (const std::string& label : selection.planned) shard.add_planned(environment.Redact(label));
 }

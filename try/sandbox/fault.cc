@@ -29,9 +29,6 @@ std::strong_ordering CompareField(const FieldDescriptor* field, const Message& a
     case FieldDescriptor::CPPTYPE_STRING:
       return access.GetString(a, field) <=> access.GetString(b, field);
     case FieldDescriptor::CPPTYPE_MESSAGE:
-      // A Fault contains a Fault, so comparing two absent ones would never end.
-      if (!access.HasField(a, field) && !access.HasField(b, field))
-        return std::strong_ordering::equal;
       return CompareMessages(access.GetMessage(a, field), access.GetMessage(b, field));
     default:
       STOPGAP_UNREACHABLE("a field of a fault has a type that cannot be compared");
@@ -71,12 +68,19 @@ std::strong_ordering protocol::operator<=>(const WriteTarget& a, const WriteTarg
   return CompareMessages(a, b);
 }
 
-Trigger AtStart(int64_t step) { return TriggerAt(Trigger::START, step); }
+Trigger AtStart() { return TriggerAt(Trigger::START, 0); }
+Trigger AtRestart(int64_t step) { return TriggerAt(Trigger::AT_RESTART, step); }
+Trigger WhileHeldUp(int64_t step) { return TriggerAt(Trigger::WHILE_HELD_UP, step); }
 Trigger BeforeWrite(const WriteTarget& write) { return TriggerAt(Trigger::BEFORE_WRITE, write); }
 Trigger AfterWrite(const WriteTarget& write) { return TriggerAt(Trigger::AFTER_WRITE, write); }
 Trigger WhileIdle(int64_t step) { return TriggerAt(Trigger::WHILE_IDLE, step); }
 Trigger BeforeStep(int64_t step) { return TriggerAt(Trigger::BEFORE_STEP, step); }
 Trigger AfterConvergence(int64_t step) { return TriggerAt(Trigger::AFTER_CONVERGENCE, step); }
+
+bool IsDependent(const Fault& fault) {
+  const Trigger::Moment moment = fault.trigger().moment();
+  return moment == Trigger::AT_RESTART || moment == Trigger::WHILE_HELD_UP;
+}
 
 int32_t StepOf(const Fault& fault) {
   const Trigger& trigger = fault.trigger();

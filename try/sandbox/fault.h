@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <string>
+#include <vector>
 
 #include "try/sandbox/sandbox.pb.h"
 
@@ -25,17 +26,23 @@ inline bool operator==(const WriteTarget& a, const WriteTarget& b) { return std:
 using protocol::Fault;
 using protocol::Trigger;
 using protocol::WriteTarget;
+using Faults = std::vector<Fault>;
 
 // The group of a write that is a call to the application.
 inline constexpr char kCallGroup[] = "application";
 
 // These return a trigger for each Trigger::Moment. `step` counts the applied workload steps.
-Trigger AtStart(int64_t step = 0);
+Trigger AtStart();
+Trigger AtRestart(int64_t step = 0);
+Trigger WhileHeldUp(int64_t step);
 Trigger BeforeWrite(const WriteTarget& write);
 Trigger AfterWrite(const WriteTarget& write);
 Trigger WhileIdle(int64_t step);
 Trigger BeforeStep(int64_t step);
 Trigger AfterConvergence(int64_t step);
+
+// Returns whether the fault before this one in a list provides its moment.
+bool IsDependent(const Fault& fault);
 
 // Returns the number of workload steps that precede the fault's trigger.
 int32_t StepOf(const Fault& fault);

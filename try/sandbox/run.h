@@ -1,4 +1,4 @@
-// The input and output of a run: one execution of the controller, starting from a snapshot.
+// The input and output of a run: one execution of the workload, with a seed and a list of faults.
 
 #ifndef TRY_SANDBOX_RUN_H_
 #define TRY_SANDBOX_RUN_H_
@@ -23,15 +23,14 @@ enum class Shortcuts : uint8_t {
 
 // Identifies a run. Equal requests share one cached result.
 struct RunRequest {
-  std::string snapshot;  // ID of the snapshot to start from.
-  Fault fault = {};
+  Faults faults = {};
   // Selects the random values, together with the campaign's seed. Faults are injected with 0, so
   // that a run repeats the reference run up to its fault.
   uint32_t seed = 0;
   uint32_t repetition = 0;  // Distinguishes executions that should be equal.
   Shortcuts shortcuts = Shortcuts::kLongJumps;
-  bool old_version = false;       // Run the upgrade-from command instead of the controller.
-  bool replaces_pod = false;      // The controller starts in a new Pod.
+  bool old_version = false;       // It starts with the upgrade-from command.
+  uint32_t walk = 0;              // The number of the random walk that it belongs to, from 1.
   uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
   uint32_t skipped_seconds = 0;   // Shifts the clock.
                                   // See protocol::RunRequest.
@@ -41,10 +40,10 @@ struct RunRequest {
   std::vector<int32_t> omitted_steps = {};
   int32_t last_step = 0;
 
-  bool has_fault() const { return !fault.action().empty(); }
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
+using protocol::Position;
 using protocol::WriteRecord;
 
 // WriteRecord::actor of the writes that a fault makes.
@@ -53,25 +52,27 @@ inline constexpr char kOtherActor[] = "another actor";
 // Returns the written object's group and kind: "apps/StatefulSet", or "/Pod" for the core group.
 inline std::string KindOf(const WriteRecord& write) { return write.group() + "/" + write.kind(); }
 
-// Everything that a sandbox reported during one run.
+// A request, and everything that a sandbox reported about it.
 struct RunRecord {
   enum class End : uint8_t {
-    kConverged,   // The system converged after the last workload step.
-    kTerminated,  // An injected SIGTERM ended the run.
-    kExited,      // The controller is in a crash loop.
-    kTimeout,     // The system did not converge.
-    kError,       // The sandbox failed; `detail` has the reason.
+    kConverged,  // The system converged after the last workload step.
+    kExited,     // The controller is in a crash loop.
+    kTimeout,    // The system did not converge.
+    kError,      // The sandbox failed; `detail` has the reason.
   };
+  RunRequest request = {};
   End end = End::kError;
   protocol::Observations observations = {};  // Empty after kError.
   std::vector<WriteRecord> writes = {};
-  std::vector<protocol::Converged> converged = {};  // The convergence points, in order.
-  std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.
-  std::vector<std::string> stale_readable = {};     // Kinds whose reads permitted a stale response.
-  std::vector<std::string> read_directly = {};      // Kinds read other than by an informer.
-  std::vector<std::string> listed_custom = {};      // Those of them that are custom, and listed.
-  std::vector<std::string> locks = {};              // See protocol::Ended.
-  std::vector<std::string> notified = {};           // Watched kinds that had an event.
+  std::vector<protocol::Converged> converged = {};   // The convergence points, in order.
+  std::vector<protocol::Start> starts = {};          // At least one.
+  std::vector<protocol::Injection> injections = {};  // One for each of the request's faults.
+  std::vector<std::string> watched = {};             // Watched kinds, formatted as by KindOf.
+  std::vector<std::string> stale_readable = {};  // Kinds whose reads permitted a stale response.
+  std::vector<std::string> read_directly = {};   // Kinds read other than by an informer.
+  std::vector<std::string> listed_custom = {};   // Those of them that are custom, and listed.
+  std::vector<std::string> locks = {};           // See protocol::Ended.
+  std::vector<std::string> notified = {};        // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
   bool was_cut = false;            // It has converged, and its fault omits the later steps.
@@ -80,8 +81,6 @@ struct RunRecord {
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
   std::string known_commits = {};             // See protocol::Ended.
   bool was_mispredicted = false;              // It had to be repeated without known commits.
-  bool fault_fired = false;                   // Whether the requested fault was injected.
-  std::string fault_obstacle = {};            // See protocol::Ended.
   int64_t horizon_ms = 0;                     // See protocol::Ended.
   uint32_t restarts = 0;                      // Exits after which the controller restarted.
 
@@ -91,34 +90,12 @@ struct RunRecord {
   std::string log = {};                  // Names all of it; see SnapshotStore::LogOf.
   std::string detail = {};               // See protocol::Ended.
   int64_t ms = 0;                        // Virtual duration of the run.
+
+  const std::string& initial_snapshot() const { return starts.at(0).snapshot(); }
+
+  // Whether the last fault has had an effect, if there is any. The earlier ones have then begun.
+  bool has_fired() const { return injections.empty() || injections.back().fired(); }
 };
-
-// A whole run, or the prefix of a run up to a crash.
-struct Segment {
-  RunRequest request;
-  const RunRecord* record = nullptr;  // Owned by the runner.
-  size_t writes = 0;                  // The length of the prefix of `record->writes`.
-  size_t converged = 0;               // The length of the prefix of `record->converged`.
-  std::string snapshot = {};          // The state at the end, from which the next segment starts.
-  // If set, `record->end` and the rest of the run are not part of the history.
-  bool crashed = false;
-  // Clauses for reports; empty if there is no fault or no crash.
-  std::string fault_text = {};  // `the response to "create Job default/a" is lost`.
-  std::string crash_text = {};  // `the controller crashes after "create Job default/a"`.
-};
-
-// Returns the segment that covers all of `record`.
-inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
-  return {.request = request,
-          .record = &record,
-          .writes = record.writes.size(),
-          .converged = record.converged.size(),
-          .snapshot = record.snapshot};
-}
-
-// An execution from the initial snapshot across restarts, oldest segment first. Each segment starts
-// from the exact snapshot at which the previous one ended, so UIDs and random values carry over.
-using History = std::vector<Segment>;
 
 }  // namespace try_
 

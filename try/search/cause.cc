@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "try/faults/lists.h"
 #include "try/state/entries.h"
 #include "try/state/mask.h"
 
@@ -112,17 +113,20 @@ std::string ActualOf(const Difference& difference) {
 }
 
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {
-  const History& history = result.history;
+  const RunRecord& run = *result.run;
+  // An early step and its holder count once. A shutdown is a fault and a stop.
   size_t faults = 0;
-  for (const Segment& segment : history)
-    faults += size_t{segment.request.has_fault()} + size_t{segment.request.fault.has_background()};
+  for (const DescribedFault& one : ClausesOf(run.request.faults))
+    faults += IsCrash(run.request.faults[one.index]) ? 0 : 1;
+  const size_t stops = CountStops(run.request);
   const bool differs = !result.differences.empty();
   const size_t harm = differs ? static_cast<size_t>(result.lead.harm) : 0;
   const size_t effect = differs ? static_cast<size_t>(result.Leading().kind) : 0;
-  const size_t writes_before_crash = history[0].crashed ? history[0].writes : 0;
+  const size_t writes_before_crash =
+      stops > 0 && run.starts.size() > 1 ? run.starts[1].position().writes() : 0;
   std::vector<uint32_t> key;
-  for (const size_t part : {faults + history.size(), harm, effect, faults, writes_before_crash,
-                            result.position.size()}) {
+  for (const size_t part :
+       {faults + stops + 1, harm, effect, faults, writes_before_crash, result.position.size()}) {
     key.push_back(static_cast<uint32_t>(part));
   }
   key.insert(key.end(), result.position.begin(), result.position.end());

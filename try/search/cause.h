@@ -16,9 +16,9 @@
 
 namespace try_ {
 
-// A history and the oracle's verdict about it.
+// A run and the oracle's verdict about it.
 struct RunResult {
-  History history;
+  const RunRecord* run;
   Differences differences;      // The history passed unless there is an error.
   std::set<size_t> rules = {};  // As in Verdict.
   Roots roots = {};
@@ -31,7 +31,7 @@ struct RunResult {
   Texts forgiven = {};          // As in Verdict.
   // See QuestionAbout. If there is any, the differences would be errors if the user confirmed them.
   Texts questions = {};
-  bool repeats_history = false;  // Whether it has further findings of an earlier result's history.
+  bool repeats_run = false;  // Whether it has further findings of an earlier result's run.
   // Set if it follows a saved trigger instead of the plan: the id of that trigger's finding.
   std::optional<std::string> saved_id = {};
 

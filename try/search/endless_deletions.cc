@@ -14,10 +14,10 @@ StuckDeletions EndlessDeletionsIn(const RunRecord& reference, Session& session) 
       !reference.observations.unanswered_calls().empty())
     return {};
   const config::Campaign& campaign = session.campaign();
-  const auto stuck_in = [&](const Segment& run) {
+  const auto stuck_in = [&](const RunRecord& run) {
     return StuckDeletionsIn(run, session.opened().service_account(), session.snapshots());
   };
-  StuckDeletions stuck = stuck_in(WholeRun(RunWithoutFaults(session), reference));
+  StuckDeletions stuck = stuck_in(reference);
   if (stuck.empty()) return stuck;
   const Rules rules({campaign.rules().begin(), campaign.rules().end()});
   const Problems problems = HealthOf(reference).problems;
@@ -34,12 +34,11 @@ StuckDeletions EndlessDeletionsIn(const RunRecord& reference, Session& session) 
   constexpr uint32_t kPatienceSeconds = 3600;
   const auto horizon_seconds =
       static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000);
-  const std::optional<History> longer =
-      Alternatives(session.pool(), session.opened().snapshot())
-          .StayingIn(reference.converged.back().step(), horizon_seconds + kPatienceSeconds,
-                     reference);
+  const RunRecord* longer = Alternatives(session.pool())
+                                .StayingIn(reference.converged.back().step(),
+                                           horizon_seconds + kPatienceSeconds, reference);
   if (!longer) return stuck;
-  const StuckDeletions still = stuck_in(longer->back());
+  const StuckDeletions still = stuck_in(*longer);
   std::erase_if(stuck, [&](const StuckDeletion& one) {
     return absl::c_none_of(still, [&](const auto& other) { return other.object == one.object; });
   });

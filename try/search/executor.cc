@@ -1,5 +1,7 @@
 #include "try/search/executor.h"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -9,12 +11,19 @@
 #include "try/config/campaign.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
+#include "try/search/shrink.h"
 
 namespace try_ {
 namespace {
 
 // Only for a controller that is not deterministic: how often a fault is injected until it fires.
 constexpr uint32_t kInjectionAttempts = 3;
+
+// The walks that take turns, so that each sandbox has a run.
+constexpr size_t kWalksAtOnce = 16;
+
+constexpr char kOutOfTime[] =
+    "the time budget ran out; raise --time-budget, or use --max-runs or --shard";
 
 // Completes an exploration whose runs are over.
 Exploration Concluded(Exploration found, const Judge& judge, Session& session) {
@@ -57,8 +66,7 @@ void Executor::CheckDeterminism() {
     found_.nondeterminism = "they use real time";
     return;
   }
-  const RunRecord* again =
-      session_.pool().Run({.snapshot = session_.opened().snapshot(), .repetition = 1});
+  const RunRecord* again = session_.pool().Run({.repetition = 1});
   if (again == nullptr) return;
   if (const std::optional<std::string> line =
           FirstDifference(*reference_.run, *again, session_.snapshots())) {
@@ -70,8 +78,7 @@ void Executor::CheckDeterminism() {
 
 void Executor::Queue(Selection selection) {
   STOPGAP_CHECK(found_.selection.order.empty(), "an executor gets a second selection");
-  for (const size_t i : selection.order)
-    session_.judging_runner().AddPlanned(plan_.first().at(i).request);
+  for (const size_t i : selection.order) session_.judging_runner().AddPlanned(plan_.first().at(i));
   for (const QueuedRun& run : selection.runs) Enqueue(run);
   found_.selection = std::move(selection);
   session_.activity().phase = Activity::Phase::kFaults;
@@ -79,7 +86,7 @@ void Executor::Queue(Selection selection) {
 }
 
 void Executor::Enqueue(QueuedRun next) {
-  session_.pool().Prefetch(next.run.request, 1);
+  session_.pool().Prefetch(next.run, 1);
   pending_.push_back(std::move(next));
 }
 
@@ -88,7 +95,7 @@ void Executor::ReportQueue() {
   session_.activity().extra_runs = ExtraRunsForLongFaults(pending_, *reference_.run);
 }
 
-// Returns whether to inject further faults into a history. In one with a new or known bug, they
+// Returns whether to inject further faults into a run. In one with a new or known bug, they
 // would only find that bug again. A prefix of the plan has only first faults.
 bool Executor::MayExtend(const RunResult& result) const {
   const bool is_prefix = found_.selection.order.size() != plan_.first().size();
@@ -98,12 +105,12 @@ bool Executor::MayExtend(const RunResult& result) const {
   return !is_prefix && !HasError(result.differences) && !has_known_bug && result.questions.empty();
 }
 
-// Returns whether a long jump in the last run of a history may have hidden or caused a difference.
-bool Executor::NeedsOrdinaryJumps(const History& history) {
-  const RunRecord& run = *history.back().record;
+// Returns whether a long jump may have hidden or caused a difference.
+bool Executor::NeedsOrdinaryJumps(const RunRecord& run) {
+  if (run.request.shortcuts != Shortcuts::kLongJumps) return false;
   if (!run.has_silent_timers || run.end != RunRecord::End::kConverged) return false;
   if (!reference_.run->has_silent_timers) return true;
-  const RunResult result = judge_.ResultOf(history);
+  const RunResult result = judge_.ResultOf(run);
   return HasError(result.differences) || !result.questions.empty();
 }
 
@@ -127,33 +134,101 @@ void Executor::RunWhile(absl::FunctionRef<bool(const QueuedRun&)> is_due) {
 
 // Executes and checks a run, and queues those that continue it.
 void Executor::Inject(const QueuedRun& next) {
-  session_.judging_runner().Allow(session_.campaign().judging_runs_max());
-  std::optional<History> history = RunUntilFired(next);
-  if (history && NeedsOrdinaryJumps(*history)) {
-    QueuedRun again = next;
-    again.run.request.shortcuts = Shortcuts::kLearned;
-    history = RunUntilFired(again);
+  Outcome outcome = RunToJudge(next.run);
+  if (!outcome) {
+    if (std::optional<UntestedFault>& untested = outcome.error())
+      found_.untested.emplace_back(*std::move(untested)).position = next.position;
+    return;
   }
-  if (!history) return;
-  const RunRecord& record = *history->back().record;
-  if (record.was_preempted && found_.nondeterminism.empty()) found_.nondeterminism = kPreemption;
-  const bool is_shut_down = record.end == RunRecord::End::kTerminated;
-  const bool differs = !is_shut_down && Check(*history, next.position);
-  std::vector<PlannedRun> further;
-  if (is_shut_down || MayExtend(found_.results.back())) further = plan_.After(*history);
+  const RunRecord* run = *outcome;
+  RunResult result = judge_.ResultOf(*run);
+  result.position = next.position;
+  AddResult(std::move(result));
+  std::vector<RunRequest> further;
+  if (MayExtend(found_.results.back())) further = plan_.After(*run);
   for (uint32_t i = 0; i < further.size(); ++i) {
     std::vector<uint32_t> position = next.position;
     position.push_back(i);
     Enqueue({std::move(further[i]), std::move(position)});
   }
-  // A plain restart from a snapshot may serve another history too.
-  const bool is_plain_restart = !next.run.request.has_fault();
-  const bool may_be_reported = differs || !further.empty() || is_plain_restart;
-  if (!may_be_reported) session_.snapshots().DiscardLog(record);
+  const bool may_be_reported = std::ranges::any_of(found_.results, [&](const RunResult& one) {
+    return one.run == run && !one.differences.empty();
+  });
+  if (!may_be_reported) session_.snapshots().DiscardLog(*run);
+}
+
+void Executor::MakeWalks() {
+  const Planner planner(session_.snapshots(), OptionsOfWalks(plan_.planner().options()));
+  const std::vector<uint32_t>& numbers = found_.selection.walks;
+  const size_t earlier_results = found_.results.size();
+  std::deque<Walking> walking;
+  const auto queue = [&](Walking one) {
+    if (one.next) session_.pool().Prefetch(*one.next, 1);
+    walking.push_back(std::move(one));
+  };
+  for (size_t begun = 0; begun < numbers.size() || !walking.empty();) {
+    found_.has_walks_left = session_.listener().IsOutOfTime();
+    if (found_.has_walks_left || session_.was_interrupted()) break;
+    while (begun < numbers.size() && walking.size() < kWalksAtOnce) {
+      Walk walk(session_.campaign().seed(), numbers[begun++], *reference_.run, planner);
+      std::optional<RunRequest> first = walk.Next();
+      queue({std::move(walk), std::move(first)});
+    }
+    Walking one = std::move(walking.front());
+    walking.pop_front();
+    if (one.next && StepOn(one)) {
+      queue(std::move(one));
+    } else if (one.last) {
+      one.last->position = {one.walk.number()};
+      AddResult(*std::move(one.last));
+    }
+    session_.activity().runs_queued = (numbers.size() - begun + walking.size()) * kUsualRunsOfWalk;
+  }
+  for (Walking& one : walking) {  // Their faults so far have passed.
+    if (!one.last) continue;
+    one.last->position = {one.walk.number()};
+    AddResult(*std::move(one.last));
+  }
+  std::ranges::sort(found_.results | std::views::drop(earlier_results), {}, &RunResult::position);
+  if (!numbers.empty() && found_.results.size() == earlier_results && !session_.was_interrupted())
+    found_.incomplete.emplace_back(found_.has_walks_left ? kOutOfTime : "no walk has had a fault");
+}
+
+// Executes and checks the walk's next run, and returns whether the walk goes on.
+bool Executor::StepOn(Walking& one) {
+  const RunRecord* run = RunToJudge(*one.next).value_or(nullptr);
+  ++session_.activity().runs_done;
+  if (run != nullptr) {
+    RunResult result = judge_.ResultOf(*run);
+    if (!result.differences.empty()) result = Shrunk(std::move(result));
+    if (result.differences.empty()) session_.snapshots().DiscardLog(*run);
+    // A further fault must not hide a finding, nor turn an accepted outcome into one.
+    const bool is_final = !result.differences.empty() || !result.rules.empty();
+    one.last = std::move(result);
+    if (is_final) return false;
+    one.walk.Advance(*run);
+  }
+  one.next = one.walk.Next();
+  return one.next.has_value();
+}
+
+RunResult Executor::Shrunk(RunResult failure) {
+  if (!HasError(failure.differences)) return failure;
+  const std::string harm = HarmKeyOf(failure.Leading());
+  Replayer replayer(session_.pool(), session_.snapshots(), plan_.planner().options());
+  Shrink(*failure.run, *reference_.run, replayer, [&](const RunRecord& run) {
+    session_.judging_runner().Allow(session_.campaign().judging_runs_max());
+    RunResult result = judge_.ResultOf(run);
+    const bool fails = HasError(result.differences) && HarmKeyOf(result.Leading()) == harm;
+    if (fails) failure = std::move(result);
+    return fails;
+  });
+  return failure;
 }
 
 Exploration Executor::Finish() && {
   RunWhile([](const QueuedRun&) { return true; });
+  if (reference_.permits_faults) MakeWalks();
   if (!pending_.empty() && !session_.was_interrupted()) {
     found_.incomplete.push_back(absl::StrCat("the search reached its limit of ",
                                              session_.campaign().states_max(),
@@ -166,48 +241,43 @@ Exploration Executor::Finish() && {
   if (absl::c_any_of(found_.untested, [](const UntestedFault& one) {
         return one.reason == UntestedFault::Reason::kOutOfTime;
       })) {
-    found_.incomplete.push_back(
-        "the time budget ran out; raise --time-budget, or use --max-runs or --shard");
-  } else if (session_.opened().virtual_clock() && session_.campaign().images().empty()) {
+    found_.incomplete.push_back(kOutOfTime);
+  } else if (!found_.has_walks_left && session_.opened().virtual_clock() &&
+             session_.campaign().images().empty()) {
     LookBeyondHorizon();
   }
   return Concluded(std::move(found_), judge_, session_);
 }
 
-// Returns a history whose last fault has fired. Otherwise records the reason, unless the run is
-// missing.
-std::optional<History> Executor::RunUntilFired(const QueuedRun& next) {
-  RunRequest request = next.run.request;
+// Returns the run to judge for a request, or else why there is none.
+Executor::Outcome Executor::RunToJudge(RunRequest request) {
+  session_.judging_runner().Allow(session_.campaign().judging_runs_max());
+  const Outcome outcome = RunUntilFired(request);
+  if (!outcome || !NeedsOrdinaryJumps(**outcome)) return outcome;
+  request.shortcuts = Shortcuts::kLearned;
+  return RunUntilFired(std::move(request));
+}
+
+// Returns a run whose last fault has fired.
+Executor::Outcome Executor::RunUntilFired(RunRequest request) {
   const auto skip = [&](UntestedFault::Reason reason, const std::string& obstacle = "") {
-    found_.untested.push_back({reason, next.run, next.position, obstacle});
-    return std::nullopt;
+    return std::unexpected(UntestedFault{reason, request, {}, obstacle});
   };
   if (session_.listener().IsOutOfTime()) return skip(UntestedFault::Reason::kOutOfTime);
   for (; request.repetition < (found_.nondeterminism.empty() ? 1 : kInjectionAttempts);
        ++request.repetition) {
-    const absl::StatusOr<Segment> segment = Execute(request, session_.pool());
-    if (!segment.ok()) return std::nullopt;
+    const absl::StatusOr<const RunRecord*> result = Execute(request, session_.pool());
+    if (!result.ok()) return std::unexpected(std::nullopt);
+    const RunRecord& run = **result;
+    if (run.was_preempted && found_.nondeterminism.empty()) found_.nondeterminism = kPreemption;
     // A run that failed before its fault is no evidence that the fault is impossible.
-    const bool has_failed = segment->record->end != RunRecord::End::kConverged;
-    if (!request.has_fault() || segment->record->fault_fired || has_failed) {
-      History history = next.run.before;
-      history.push_back(*segment);
-      return history;
-    }
-    const std::string& obstacle = segment->record->fault_obstacle;
-    // The reference run has made each read that a run from the initial snapshot is to fail.
-    const bool must_read = ActionOf(request.fault).fails_reads && next.run.before.empty();
+    if (run.has_fired() || run.end != RunRecord::End::kConverged) return &run;
+    const std::string& obstacle = run.injections.back().obstacle();
+    // The reference run has made each read that the first process is to fail.
+    const bool must_read = ActionOf(request).fails_reads && request.faults.size() == 1;
     if (!obstacle.empty() && !must_read) return skip(UntestedFault::Reason::kImpossible, obstacle);
   }
   return skip(UntestedFault::Reason::kNeverFired);
-}
-
-// Adds the result of a history, and returns whether it has any difference.
-bool Executor::Check(const History& history, const std::vector<uint32_t>& position) {
-  RunResult run = judge_.ResultOf(history);
-  run.position = position;
-  AddResult(std::move(run));
-  return !found_.results.back().differences.empty();
 }
 
 // Announces the result if it shows a new bug.
@@ -223,9 +293,9 @@ void Executor::AddResult(RunResult result) {
 }
 
 void Executor::LookBeyondHorizon() {
-  found_.late_write = FindLateWrite(*reference_.run, session_.opened().snapshot(),
-                                    config::Milliseconds(session_.campaign().horizon()),
-                                    session_.pool(), session_.snapshots());
+  found_.late_write =
+      FindLateWrite(*reference_.run, config::Milliseconds(session_.campaign().horizon()),
+                    session_.pool(), session_.snapshots());
   const std::vector<config::Step> steps = config::ChangesOf(session_.campaign());
   if (!found_.late_write || steps.empty()) return;
   const bool workload_awaits_it =

@@ -11,6 +11,7 @@
 #define TRY_SEARCH_EXECUTOR_H_
 
 #include <deque>
+#include <expected>
 #include <optional>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "try/search/exploration.h"
 #include "try/search/judge.h"
 #include "try/search/plan.h"
+#include "try/search/walk.h"
 
 namespace try_ {
 
@@ -40,15 +42,28 @@ class Executor {
   Exploration Finish() &&;
 
  private:
+  // A run, or else the fault that is untested. There is neither if a sandbox has failed.
+  using Outcome = std::expected<const RunRecord*, std::optional<UntestedFault>>;
+
+  // A walk in progress.
+  struct Walking {
+    Walk walk;
+    std::optional<RunRequest> next;
+    std::optional<RunResult> last = {};  // Of the walk so far.
+  };
+
   void CheckDeterminism();
   void RunWhile(absl::FunctionRef<bool(const QueuedRun&)> is_due);
   void Enqueue(QueuedRun next);
   void ReportQueue();
   void Inject(const QueuedRun& next);
-  std::optional<History> RunUntilFired(const QueuedRun& next);
-  bool NeedsOrdinaryJumps(const History& history);
+  Outcome RunToJudge(RunRequest request);
+  Outcome RunUntilFired(RunRequest request);
+  bool NeedsOrdinaryJumps(const RunRecord& run);
   bool MayExtend(const RunResult& result) const;
-  bool Check(const History& history, const std::vector<uint32_t>& position);
+  void MakeWalks();
+  bool StepOn(Walking& one);
+  RunResult Shrunk(RunResult failure);
   void AddResult(RunResult result);
   void LookBeyondHorizon();
 
@@ -61,7 +76,7 @@ class Executor {
   Roots announced_;  // The roots of the bugs so far.
 };
 
-// Executes only the saved triggers. The results are the reference run, and then one history for
+// Executes only the saved triggers. The results are the reference run, and then one run for
 // each trigger that was reached. `reference` must have succeeded.
 Exploration ReplayTriggers(const Reference& reference, Session& session);
 

@@ -24,7 +24,7 @@ struct UntestedFault {
     kImpossible,  // The sandbox has observed an obstacle.
   };
   Reason reason;
-  PlannedRun run;
+  RunRequest run;
   std::vector<uint32_t> position;  // As in RunResult.
   std::string obstacle = {};       // For kImpossible. See protocol::Ended::fault_obstacle.
 };
@@ -38,6 +38,7 @@ struct Exploration {
   // Sandbox errors and limits that left part of the search unexecuted.
   std::vector<std::string> incomplete = {};
   std::string nondeterminism = {};  // Why equal requests may give different runs, if they may.
+  bool has_walks_left = false;      // The time budget has ended the random walks.
   bool has_skipped_masked_crash = false;     // See Plan::has_skipped_masked_crash.
   std::optional<LateWrite> late_write = {};  // A write that was found only beyond the horizon.
   // What an upgrade without faults does, if there is one and it converges.

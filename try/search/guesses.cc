@@ -5,18 +5,15 @@
 
 namespace try_ {
 
-std::vector<protocol::Guess> GuessesIn(const History& history, const RunRecord& reference) {
+std::vector<protocol::Guess> GuessesIn(const RunRecord& run, const RunRecord& reference) {
   std::vector<protocol::Guess> guesses;
-  for (const Segment& segment : history) {
-    for (const protocol::Guess& guess : segment.record->observations.guesses()) {
-      const bool follows_crash = segment.crashed && guess.writes() >= segment.writes;
-      const bool is_usual_error =
-          guess.code() != 0 &&
-          absl::c_any_of(reference.observations.guesses(), [&](const protocol::Guess& usual) {
-            return usual.call() == guess.call() && usual.code() == guess.code();
-          });
-      if (!follows_crash && !is_usual_error) guesses.push_back(guess);
-    }
+  for (const protocol::Guess& guess : run.observations.guesses()) {
+    const bool is_usual_error =
+        guess.code() != 0 &&
+        absl::c_any_of(reference.observations.guesses(), [&](const protocol::Guess& usual) {
+          return usual.call() == guess.call() && usual.code() == guess.code();
+        });
+    if (!is_usual_error) guesses.push_back(guess);
   }
   return guesses;
 }

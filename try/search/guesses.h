@@ -11,8 +11,8 @@
 
 namespace try_ {
 
-// Returns the history's repeated POSTs, and its errors that `reference` lacks, oldest first.
-std::vector<protocol::Guess> GuessesIn(const History& history, const RunRecord& reference);
+// Returns the run's repeated POSTs, and its errors that `reference` lacks, oldest first.
+std::vector<protocol::Guess> GuessesIn(const RunRecord& run, const RunRecord& reference);
 
 // Returns the sentences that name the call, and ask the user what the real API does.
 std::string QuestionAbout(const protocol::Guess& guess);

@@ -1,6 +1,7 @@
 #include "try/search/harm.h"
 
 #include <array>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -18,27 +19,26 @@ namespace {
 
 using enum CheckKind;
 
-// What the runs of a history have observed.
+// What a run has observed.
 struct HarmContext {
   Texts custom_kinds;
   Texts unmet;          // The expectations.
   Texts unmet_earlier;  // Those of the campaign that are false after any step but a deletion.
 };
 
-HarmContext HarmContextOf(const History& history) {
+HarmContext HarmContextOf(const RunRecord& run) {
   HarmContext context;
-  for (const Segment& segment : history) {
-    for (const protocol::ClusterView& view : segment.record->observations.views()) {
-      for (const protocol::ObjectView& object : view.objects()) {
-        if (object.is_custom()) context.custom_kinds.insert(object.kind());
-      }
-      // The views of a crashed run go beyond its crash.
-      if (segment.crashed) continue;
-      for (const protocol::InvariantResult& one : view.unmet())
-        context.unmet.insert(one.invariant());
-      for (const protocol::InvariantResult& one : view.final_expectations()) {
-        if (!one.holds() && !view.follows_deletion()) context.unmet_earlier.insert(one.invariant());
-      }
+  // What the controller lacks before its last start says nothing about the faults.
+  const size_t points = run.starts.back().position().converged();
+  const int first_view = points == 0 ? 0 : static_cast<int>(run.converged[points - 1].view()) + 1;
+  for (const auto& [at, view] : std::views::enumerate(run.observations.views())) {
+    for (const protocol::ObjectView& object : view.objects()) {
+      if (object.is_custom()) context.custom_kinds.insert(object.kind());
+    }
+    if (at < first_view) continue;
+    for (const protocol::InvariantResult& one : view.unmet()) context.unmet.insert(one.invariant());
+    for (const protocol::InvariantResult& one : view.final_expectations()) {
+      if (!one.holds() && !view.follows_deletion()) context.unmet_earlier.insert(one.invariant());
     }
   }
   return context;
@@ -123,8 +123,8 @@ bool IsIncidental(const Difference& one) {
   return is_time || one.object.kind == "ControllerRevision";
 }
 
-bool LosesSuccess(const History& history, const Differences& differences) {
-  const HarmContext context = HarmContextOf(history);
+bool LosesSuccess(const RunRecord& run, const Differences& differences) {
+  const HarmContext context = HarmContextOf(run);
   return absl::c_any_of(differences, [&](const Difference& one) {
     const bool is_unmet =
         absl::c_linear_search(std::array{Harm::kExpectedExistence, Harm::kUnmetEvidence,
@@ -142,13 +142,13 @@ std::string HarmKeyOf(const Difference& one) {
                       one.expectation);
 }
 
-Lead LeadOf(const History& history, const Differences& differences) {
+Lead LeadOf(const RunRecord& run, const Differences& differences) {
   if (!HasError(differences)) {
     const auto first = absl::c_find_if_not(differences, IsIncidental);
     return {.index =
                 first == differences.end() ? 0 : static_cast<size_t>(first - differences.begin())};
   }
-  const HarmContext context = HarmContextOf(history);
+  const HarmContext context = HarmContextOf(run);
   Lead lead = {.harm = Harm::kIncidental};
   for (size_t at = 0; at < differences.size(); ++at) {
     if (differences[at].severity != Severity::kError) break;

@@ -43,16 +43,16 @@ struct Lead {
 bool IsIncidental(const Difference& difference);
 
 // Returns the gravest error, or the first of equal ones. Warnings do no harm, so without an error
-// it is the first difference that is not incidental. `differences` are those of `history`, in the
+// it is the first difference that is not incidental. `differences` are those of `run`, in the
 // order of Verdict.
-Lead LeadOf(const History& history, const Differences& differences);
+Lead LeadOf(const RunRecord& run, const Differences& differences);
 
 // Returns a text that is equal for differences with the same check, kind and field.
 std::string HarmKeyOf(const Difference& difference);
 
 // Returns whether an error is a failed recovery, in a condition that states success, or in what an
 // unmet `expect` names.
-bool LosesSuccess(const History& history, const Differences& differences);
+bool LosesSuccess(const RunRecord& run, const Differences& differences);
 
 }  // namespace try_
 

@@ -20,17 +20,15 @@ int64_t FirstConvergenceMs(const RunRecord& run) {
 
 }  // namespace
 
-std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::string& start,
-                                       int64_t horizon_ms, Runner& runner,
-                                       SnapshotStore& snapshots) {
+std::optional<LateWrite> FindLateWrite(const RunRecord& reference, int64_t horizon_ms,
+                                       Runner& runner, SnapshotStore& snapshots) {
   const int64_t wait_ms = std::min(kLookAheadHorizons * horizon_ms, kLookAheadMsMax);
   STOPGAP_CHECK(reference.end == RunRecord::End::kConverged, "the reference run has not converged");
   const bool becomes_idle =
       !reference.converged.empty() && reference.converged[0].periodic().empty();
   if (!becomes_idle || wait_ms <= FirstConvergenceMs(reference)) return std::nullopt;
-  const RunRecord* run = runner.Run({.snapshot = start,
-                                     .shortcuts = Shortcuts::kNone,
-                                     .extended_seconds = static_cast<uint32_t>(wait_ms / 1000)});
+  const RunRecord* run = runner.Run(
+      {.shortcuts = Shortcuts::kNone, .extended_seconds = static_cast<uint32_t>(wait_ms / 1000)});
   if (run == nullptr) return std::nullopt;
   int64_t changed_ms = 0;
   for (const WriteRecord& write : run->writes) {

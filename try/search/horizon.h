@@ -22,9 +22,8 @@ struct LateWrite {
 // horizon without one and that `reference` lacks.
 //
 // Runs nothing if `reference` has periodic changes, because each of them would have to be executed.
-std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::string& start,
-                                       int64_t horizon_ms, Runner& runner,
-                                       SnapshotStore& snapshots);
+std::optional<LateWrite> FindLateWrite(const RunRecord& reference, int64_t horizon_ms,
+                                       Runner& runner, SnapshotStore& snapshots);
 
 }  // namespace try_
 

@@ -6,17 +6,18 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "try/faults/lists.h"
 #include "try/state/targets.h"
 
 namespace try_ {
 namespace {
 
 // Returns "PATH=WORD" for the first field of a status that write `at` sets to a word, or "".
-std::string WordSetBy(const Segment& segment, size_t at, SnapshotStore& snapshots) {
-  const WriteRecord& write = segment.record->writes[at];
+std::string WordSetBy(const RunRecord& run, size_t at, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[at];
   if (write.subresource() != "status" || write.snapshot().empty()) return "";
   const Subject subject = snapshots.SubjectOf(write);
-  const Object* before = snapshots.Get(StateBefore(segment, at)).Find(subject);
+  const Object* before = snapshots.Get(StateBefore(run, at)).Find(subject);
   const Object* after = snapshots.Get(write.snapshot()).Find(subject);
   if (before == nullptr || after == nullptr) return "";
   for (const std::string& path : ChangedPaths(before->fields, after->fields)) {
@@ -27,11 +28,19 @@ std::string WordSetBy(const Segment& segment, size_t at, SnapshotStore& snapshot
   return "";
 }
 
-// Returns the fault that the segment's request injects.
-InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
+// Returns the fault with this index. An early step takes the place of its holder.
+InjectedFault RequestedFaultOf(size_t index, const RunRecord& run, const RunRecord& reference,
                                const std::vector<WriteTarget>& targets, SnapshotStore& snapshots) {
-  const Fault& fault = segment.request.fault;
-  InjectedFault injected = {fault};
+  Fault fault = run.request.faults[index];
+  InjectedFault injected = {};
+  if (IsHolder(run.request.faults, index)) {
+    const Fault& step = run.request.faults[index + 1];
+    injected.holder = fault.action();
+    fault.set_action(step.action());
+    fault.set_steps(step.steps());
+    if (!fault.trigger().has_write()) fault.mutable_trigger()->set_step(StepOf(step));
+  }
+  injected.fault = fault;
   // The write of such a fault only marks a time, and changes with the controller.
   const bool affects_reads = !fault.group_kind().empty() || ActionOf(fault).serves_old_state;
   if (affects_reads) {
@@ -40,55 +49,50 @@ InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
   } else if (const auto at = absl::c_find(targets, fault.trigger().write()); at != targets.end()) {
     injected.sets = WordSetBy(reference, at - targets.begin(), snapshots);
   }
-  // With a background, a write does not show which of the two faults has hit it.
-  for (size_t i = 0; i < segment.writes && !fault.has_background(); ++i) {
-    const WriteRecord& write = segment.record->writes[i];
-    if (write.by() == WriteRecord::CONTROLLER && write.faulted())
-      injected.failed_writes.push_back(TargetAt(*segment.record, i, snapshots));
+  for (const size_t i : WritesHitBy(index, run)) {
+    if (run.writes[i].by() == WriteRecord::CONTROLLER)
+      injected.failed_writes.push_back(TargetAt(run, i, snapshots));
   }
   return injected;
 }
 
-// Returns the crash or shutdown that ends the segment.
-InjectedFault StopOf(const Segment& segment, const FaultAction& action, SnapshotStore& snapshots) {
-  if (segment.crashed && EndsConverged(segment))
-    return {action.At(AfterConvergence(segment.record->converged[segment.converged - 1].step()))};
-  for (size_t i = segment.writes; i-- > 0;) {
-    const WriteRecord& write = segment.record->writes[i];
-    const bool is_crash_at_poll = segment.crashed && i + 1 == segment.writes && IsPoll(write);
+// Returns the crash, shutdown or upgrade with this index.
+InjectedFault StopOf(size_t index, const RunRecord& run, SnapshotStore& snapshots) {
+  const Fault& fault = run.request.faults[index];
+  const FaultAction& action = ActionOf(fault);
+  const std::vector<size_t> hit = WritesHitBy(index, run);
+  if (hit.empty()) return {action.At(fault.trigger())};
+  const size_t end = IsCrash(fault) ? hit[0] + 1 : WritesUntilRestart(run, hit[0]);
+  for (size_t i = end; i-- > StartBefore(run, hit[0]).position().writes();) {
+    const WriteRecord& write = run.writes[i];
+    const bool is_crash_at_poll = IsCrash(fault) && i + 1 == end && IsPoll(write);
     const bool names_the_stop = IsSignificant(write) || is_crash_at_poll;
     if (!names_the_stop || write.by() == WriteRecord::CLUSTER) continue;
-    return {.fault = action.At(AfterWrite(TargetAt(*segment.record, i, snapshots))),
-            .sets = WordSetBy(segment, i, snapshots)};
+    return {.fault = action.At(AfterWrite(TargetAt(run, i, snapshots))),
+            .sets = WordSetBy(run, i, snapshots)};
   }
   return {action.At(AtStart())};
 }
 
 }  // namespace
 
-InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference,
+InjectedFaults InjectedFaultsOf(const RunRecord& run, const RunRecord& reference,
                                 const std::vector<WriteTarget>& targets,
                                 const std::vector<std::string>& step_names,
                                 SnapshotStore& snapshots) {
   InjectedFaults faults;
-  for (const Segment& segment : history) {
-    const auto add = [&](InjectedFault injected) {
-      const int64_t steps_done = snapshots.Get(segment.request.snapshot).steps_done;
-      size_t step = std::max<int64_t>(steps_done, StepOf(injected.fault)) + injected.fault.steps();
-      if (injected.fault.trigger().write().by() == WriteRecord::USER) ++step;
-      // An edited schedule may ask for more steps than the workload has left.
-      injected.in_step = step_names[std::min(step, step_names.size() - 1)];
-      injected.is_upgrade = segment.request.old_version;
-      faults.push_back(std::move(injected));
-    };
-    const FaultAction& action = ActionOf(segment.request.fault);
-    if (action.stops_controller) {
-      add(StopOf(segment, action, snapshots));
-      continue;
-    }
-    if (segment.request.fault.has_background()) add({segment.request.fault.background()});
-    if (segment.request.has_fault()) add(RequestedFaultOf(segment, reference, targets, snapshots));
-    if (segment.crashed) add(StopOf(segment, kCrash, snapshots));
+  for (const auto& [index, clause] : ClausesOf(run.request.faults)) {
+    const Fault& fault = run.request.faults[index];
+    InjectedFault& injected =
+        faults.emplace_back(ActionOf(fault).stops_controller
+                                ? StopOf(index, run, snapshots)
+                                : RequestedFaultOf(index, run, reference, targets, snapshots));
+    const int64_t steps_done =
+        snapshots.Get(StateAt(run, run.injections[index].position())).steps_done;
+    const size_t step =
+        std::max<int64_t>(steps_done, StepOf(injected.fault)) + injected.fault.steps();
+    // An edited schedule may ask for more steps than the workload has left.
+    injected.in_step = step_names[std::min(step, step_names.size() - 1)];
   }
   return faults;
 }

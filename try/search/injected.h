@@ -1,4 +1,4 @@
-// Lists the faults of a history as facts, for rules.
+// Lists the faults of a run as facts, for rules.
 
 #ifndef TRY_SEARCH_INJECTED_H_
 #define TRY_SEARCH_INJECTED_H_
@@ -11,9 +11,9 @@
 
 namespace try_ {
 
-// Returns the faults and crashes of `history`. `targets` are the TargetsOf the whole run
-// `reference`, and `step_names` are from config::StepNamesOf.
-InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference,
+// Returns the faults of `run`. `targets` are the TargetsOf `reference`, and `step_names` are from
+// config::StepNamesOf.
+InjectedFaults InjectedFaultsOf(const RunRecord& run, const RunRecord& reference,
                                 const std::vector<WriteTarget>& targets,
                                 const std::vector<std::string>& step_names,
                                 SnapshotStore& snapshots);

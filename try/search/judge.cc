@@ -32,14 +32,13 @@ void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
 // Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
 // differences then have roots of their own.
 void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
-  const History reference = {WholeRun(RunWithoutFaults(session_), *reference_.run)};
-  run.roots = RootsOf(run.history, run.differences, reference, session_.snapshots());
+  run.roots = RootsOf(*run.run, run.differences, *reference_.run, session_.snapshots());
   for (int at = 0; at < session_.campaign().rules_size() && !run.roots.empty(); ++at) {
     const config::Match& match = session_.campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
     Circumstances around = {.faults = run.faults};
     const Environment redactor = RedactorOf(session_);
-    const Difference& lead = run.differences[LeadOf(run.history, run.differences).index];
+    const Difference& lead = run.differences[LeadOf(*run.run, run.differences).index];
     for (const Root& root : run.roots) {
       if (root.is_link()) continue;
       for (const Root& one : WithGraverEffects(root, lead))
@@ -55,7 +54,7 @@ void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
 // Sets the run's questions if its errors may follow from a guess of `rest-api`. An error in a step
 // before the first guess needs none, and the differences that follow the guess are then dropped.
 void Judge::DoubtGuesses(const std::string& shown_id, RunResult& run) {
-  const std::vector<protocol::Guess> guesses = GuessesIn(run.history, *reference_.run);
+  const std::vector<protocol::Guess> guesses = GuessesIn(*run.run, *reference_.run);
   if (guesses.empty() || !HasError(run.differences)) return;
   const auto follows_guess = [&](const Difference& one) { return one.step >= guesses[0].step(); };
   if (!follows_guess(run.differences[0])) {
@@ -67,16 +66,15 @@ void Judge::DoubtGuesses(const std::string& shown_id, RunResult& run) {
   }
 }
 
-RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
-  const Segment reference = WholeRun(RunWithoutFaults(session_), *reference_.run);
+RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) {
   const InjectedFaults faults =
-      InjectedFaultsOf(history, reference, reference_.targets,
+      InjectedFaultsOf(record, *reference_.run, reference_.targets,
                        config::StepNamesOf(session_.campaign()), session_.snapshots());
   session_.activity().runs_before_check = session_.pool().runs_done();
-  const Verdict verdict = reference_.oracle->Check(history, faults);
+  const Verdict verdict = reference_.oracle->Check(record, faults);
   session_.activity().runs_before_check.reset();
   session_.activity().suspicion.clear();
-  RunResult run = {.history = history,
+  RunResult run = {.run = &record,
                    .differences = verdict.differences,
                    .rules = verdict.rules,
                    .faults = faults,
@@ -97,11 +95,9 @@ RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
   if (session_.was_interrupted() && HasError(run.differences))
     WithholdVerdict("the campaign was interrupted", run);
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
-  const bool was_preempted =
-      reference_.run->was_preempted ||
-      absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
+  const bool was_preempted = reference_.run->was_preempted || record.was_preempted;
   if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run);
-  run.lead = LeadOf(history, run.differences);
+  run.lead = LeadOf(record, run.differences);
   if (!run.questions.empty()) MakeUnconfirmed(run);
   return run;
 }
@@ -124,26 +120,26 @@ std::vector<RunResult> Judge::Separated(RunResult whole, const std::string& show
       return std::pair(a.severity, GravityOfLeftover(a)) <
              std::pair(b.severity, GravityOfLeftover(b));
     });
-    parts.push_back({.history = whole.history,
+    parts.push_back({.run = whole.run,
                      .differences = std::move(differences),
                      .is_unconfirmed = whole.is_unconfirmed,
-                     .repeats_history = true});
+                     .repeats_run = true});
   }
   for (RunResult& part : parts) {
     AcceptKnownBugs(shown_id, part);
-    part.lead = LeadOf(part.history, part.differences);
+    part.lead = LeadOf(*part.run, part.differences);
   }
   return parts;
 }
 
 std::vector<RunResult> Judge::ResultsWithoutFaults() {
-  return Separated(ResultOf({WholeRun(RunWithoutFaults(session_), *reference_.run)}), "");
+  return Separated(ResultOf(*reference_.run), "");
 }
 
 // Returns whether a failing run has gone through the whole workload without the trigger's harm.
 bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
   const Environment redactor = RedactorOf(session_);
-  const bool has_converged = run.history.back().record->end == RunRecord::End::kConverged;
+  const bool has_converged = run.run->end == RunRecord::End::kConverged;
   return has_converged && reference_.success.IsProven() && !saved.trigger.harm().empty() &&
          absl::c_none_of(run.differences, [&](const Difference& one) {
            return one.kind == CheckKind::kBlocked ||
@@ -155,19 +151,17 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
   using reports::TriggerReport;
   if (saved.report.outcome() != TriggerReport::undecided) return std::nullopt;
   Replayer replayer(session_.pool(), session_.snapshots(), PlannerOptionsOf(session_));
-  schedule::Schedule schedule;
-  *schedule.mutable_runs() = saved.trigger.runs();
   absl::Status error;
   std::optional<RunResult> first, other_failure;
   for (uint32_t seed = 0; seed < saved.seeds; ++seed) {
-    const auto histories = replayer.Follow(schedule, seed, /*any_occurrence=*/seed == 0);
-    if (!histories.ok() && !absl::IsFailedPrecondition(histories.status()))
+    const auto runs = replayer.Follow(saved.trigger.run(), seed, /*any_occurrence=*/seed == 0);
+    if (!runs.ok() && !absl::IsFailedPrecondition(runs.status()))
       return other_failure ? other_failure : first;
-    error.Update(histories.status());
-    for (const History& history : histories.value_or(std::vector<History>())) {
+    error.Update(runs.status());
+    for (const RunRecord* followed : runs.value_or(std::vector<const RunRecord*>())) {
       session_.judging_runner().Allow(session_.campaign().judging_runs_max());
       const std::vector<RunResult> parts =
-          Separated(ResultOf(history, saved.finding_id), saved.finding_id);
+          Separated(ResultOf(*followed, saved.finding_id), saved.finding_id);
       const auto harmful = absl::c_find_if(parts, [&](const RunResult& part) {
         return !part.differences.empty() && !LacksHarmOf(saved, part);
       });
@@ -176,7 +170,7 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
       if (result.is_unconfirmed) return other_failure.value_or(result);
       if (!result.differences.empty() &&
           IsAtLeast(result.differences[0].severity, saved.severity)) {
-        saved.report.set_reason(Describe(history));
+        saved.report.set_reason(Describe(followed->request));
         if (!LacksHarmOf(saved, result)) {
           saved.report.set_outcome(TriggerReport::fails);
           return result;
@@ -196,7 +190,7 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
   } else if (reference_.success.IsProven() && session_.pool().errors().empty() &&
              !session_.was_interrupted()) {
     saved.report.set_outcome(TriggerReport::gone);
-    saved.trigger.set_faults(Describe(first->history));
+    saved.trigger.set_faults(Describe(first->run->request));
   }
   return first;
 }

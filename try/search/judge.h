@@ -1,4 +1,4 @@
-// Turns histories into results: asks the oracles, finds the roots, and applies the rules for known
+// Turns runs into results: asks the oracles, finds the roots, and applies the rules for known
 // bugs.
 
 #ifndef TRY_SEARCH_JUDGE_H_
@@ -19,9 +19,9 @@ class Judge {
   // `reference` must have succeeded. The arguments must outlive the judge.
   Judge(const Reference& reference, Session& session) : reference_(reference), session_(session) {}
 
-  // Returns the oracles' verdict about a history. It may execute other runs. The rules that accept
+  // Returns the oracles' verdict about a run. It may execute other runs. The rules that accept
   // the finding `shown_id` do not apply.
-  RunResult ResultOf(const History& history, const std::string& shown_id = "");
+  RunResult ResultOf(const RunRecord& record, const std::string& shown_id = "");
 
   // Returns the results of the reference run. Its leftovers are a finding of their own, and so is
   // each call site without a lock. The first result has all other differences.

@@ -1,5 +1,6 @@
 #include "try/search/order.h"
 
+#include <algorithm>
 #include <compare>
 #include <map>
 #include <optional>
@@ -16,8 +17,8 @@ namespace try_ {
 namespace {
 
 // Returns whether the write deletes or scales down something.
-bool IsRemoval(const Segment& run, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = run.record->writes[index];
+bool IsRemoval(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
   return IsSignificant(write) && snapshots.Removes(StateBefore(run, index), write.snapshot());
 }
 
@@ -28,8 +29,8 @@ bool LeavesCluster(const WriteRecord& write) {
 
 // Returns whether the write has an effect that repeating it would not merely restore: it runs
 // something, or makes up a name or a value.
-bool IsOneTimeEffect(const Segment& run, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = run.record->writes[index];
+bool IsOneTimeEffect(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
   if (LeavesCluster(write) || !write.generate_name().empty()) return true;
   const Subject subject = snapshots.SubjectOf(write);
   const Object* object = snapshots.Get(write.snapshot()).Find(subject);
@@ -52,22 +53,11 @@ bool HasSequel(const RunRecord& run, size_t index) {
   return false;
 }
 
-// The risk of interrupting the controller at a write.
-Risk RiskOfWrite(const Segment& run, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = run.record->writes[index];
-  if (write.by() == WriteRecord::CLUSTER || !IsSignificant(write)) return Risk::kLow;
-  if (write.by() == WriteRecord::USER) return Risk::kMedium;
-  if (IsRemoval(run, index, snapshots) || IsOneTimeEffect(run, index, snapshots))
-    return Risk::kHigh;
-  if (!write.subresource().empty() || !HasSequel(*run.record, index)) return Risk::kLow;
-  // A restart sees that an object is missing, but not that it has just been changed.
-  return write.verb() == "create" ? Risk::kMedium : Risk::kHigh;
-}
-
-// The risk of a restart after `past` with a cache that lacks the write at `index` and later ones.
+// The risk of a restart at `crash` with a cache that lacks the write at `index` and later ones.
 // A controller that sees an old removal repeats it, and hits whatever has replaced the object.
-Risk RiskOfStaleState(const Segment& past, size_t index, SnapshotStore& snapshots) {
-  const std::vector<WriteRecord>& writes = past.record->writes;
+Risk RiskOfStaleState(const RunRecord& past, const Position& crash, size_t index,
+                      SnapshotStore& snapshots) {
+  const std::vector<WriteRecord>& writes = past.writes;
   const int32_t step = writes[index].step();
   bool shows_removal = false;
   const WriteRecord* last_shown = nullptr;
@@ -78,12 +68,12 @@ Risk RiskOfStaleState(const Segment& past, size_t index, SnapshotStore& snapshot
     last_shown = &writes[i];
     shows_removal |= writes[i].by() != WriteRecord::CLUSTER && IsRemoval(past, i, snapshots);
   }
-  const bool lacks_a_step = step < snapshots.Get(past.snapshot).steps_done;
+  const bool lacks_a_step = step < snapshots.Get(StateAt(past, crash)).steps_done;
   if (!lacks_a_step) return Risk::kLow;
   // The user's change is then there and no reaction yet, or all of the reaction.
   const bool borders_on_step = writes[index].by() == WriteRecord::USER ||
                                (last_shown != nullptr && last_shown->by() == WriteRecord::USER);
-  const bool is_at_end = past.converged == past.record->converged.size();
+  const bool is_at_end = crash.converged() == past.converged.size();
   if (!is_at_end) return borders_on_step ? Risk::kMedium : Risk::kLow;
   if (shows_removal) return borders_on_step ? Risk::kHighest : Risk::kHigh;
   return borders_on_step ? Risk::kHigh : Risk::kLow;
@@ -129,10 +119,10 @@ bool FollowsOutsideEffect(const RunRecord& run, size_t index) {
 
 // The risk of a cache that lags for one kind. A controller that does not see its own object creates
 // the object again.
-Risk RiskOfKind(const std::string& kind, const Segment& run, SnapshotStore& snapshots) {
+Risk RiskOfKind(const std::string& kind, const RunRecord& run, SnapshotStore& snapshots) {
   Risk risk = Risk::kLow;
-  for (size_t i = 0; i < run.writes; ++i) {
-    const WriteRecord& write = run.record->writes[i];
+  for (size_t i = 0; i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
     if (!IsOwnChange(write) || !IsCreation(write) || KindOf(write) != kind) continue;
     risk = std::max(risk, IsOneTimeEffect(run, i, snapshots) ? Risk::kHigh : Risk::kMedium);
   }
@@ -152,30 +142,36 @@ std::string CallSiteTitleOf(const WriteRecord& write) {
   });
 }
 
-void RateByWrite(const Segment& run, size_t index, SnapshotStore& snapshots, RatedRun& rated) {
-  const WriteRecord& write = run.record->writes[index];
+void RateByWrite(const RunRecord& run, size_t index, SnapshotStore& snapshots, RatedRun& rated) {
+  const WriteRecord& write = run.writes[index];
   rated.call_site = CallSiteTitleOf(write);
   rated.object = write.by() == WriteRecord::CLUSTER ? "" : KindOf(write);
   rated.risk = RiskOfWrite(run, index, snapshots);
   rated.hits_uncompared_object = ChangesUncomparedObject(run, index, snapshots);
 }
 
-// `target` is the index of the reference run's write that the run's fault names, if it names one.
-RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
-                  SnapshotStore& snapshots) {
-  const Fault& fault = run.request.fault;
+// `targets` are the TargetsOf `reference`.
+RatedRun RatingOf(const RunRequest& run, const RunRecord& reference,
+                  const std::vector<WriteTarget>& targets, SnapshotStore& snapshots) {
+  const Fault& first = run.faults.at(0);
+  const bool is_restart = IsCrash(first);
+  // An early step is rated by the fault that holds up the controller for it.
+  const Fault& fault = is_restart ? FaultOfLastProcess(run) : first;
   const FaultAction& action = ActionOf(run);
-  RatedRun rated = {.kind = KindOf(run), .step = StepOf(fault), .risk = Risk::kMedium};
-  if (action.serves_old_state) {
-    rated.object = fault.group_kind();
-    rated.risk = RiskOfStaleState(run.before.back(), target.value(), snapshots);
-    return rated;
-  }
-  if (!run.before.empty()) {
-    const Segment& crash = run.before.back();
-    rated.step = snapshots.Get(crash.snapshot).steps_done;
-    if (!EndsConverged(crash)) RateByWrite(crash, crash.writes - 1, snapshots, rated);
-  } else if (fault.trigger().moment() == Trigger::START && fault.steps() == 0) {
+  const auto found = std::ranges::find(targets, fault.trigger().write());
+  const auto target =
+      found == targets.end() ? std::nullopt : std::optional<size_t>(found - targets.begin());
+  RatedRun rated = {.kind = KindOf(run), .step = StepOf(run.faults.back()), .risk = Risk::kMedium};
+  if (is_restart) {
+    const Position crash = FurtherPositionOf(first.trigger(), reference, targets).value();
+    if (action.serves_old_state) {
+      rated.object = fault.group_kind();
+      rated.risk = RiskOfStaleState(reference, crash, fault.stale_writes(), snapshots);
+      return rated;
+    }
+    rated.step = snapshots.Get(StateAt(reference, crash)).steps_done;
+    if (first.trigger().has_write()) RateByWrite(reference, crash.writes() - 1, snapshots, rated);
+  } else if (fault.trigger().moment() == Trigger::START && run.faults.back().steps() == 0) {
     rated.step.reset();
   }
   if (!fault.group_kind().empty()) {
@@ -184,9 +180,8 @@ RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Seg
   } else if (target && !action.fails_cluster) {
     RateByWrite(reference, *target, snapshots, rated);
     const bool loses_write = action.fails_write && !action.hides_success;
-    if (loses_write && MayStayLost(fault, *reference.record, *target)) rated.risk = Risk::kHighest;
-    if (action.fails_write && FollowsOutsideEffect(*reference.record, *target))
-      rated.risk = Risk::kHighest;
+    if (loses_write && MayStayLost(fault, reference, *target)) rated.risk = Risk::kHighest;
+    if (action.fails_write && FollowsOutsideEffect(reference, *target)) rated.risk = Risk::kHighest;
   }
   return rated;
 }
@@ -256,17 +251,22 @@ class Counters {
 
 }  // namespace
 
-RatedPlan Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
+Risk RiskOfWrite(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
+  if (write.by() == WriteRecord::CLUSTER || !IsSignificant(write)) return Risk::kLow;
+  if (write.by() == WriteRecord::USER) return Risk::kMedium;
+  if (IsRemoval(run, index, snapshots) || IsOneTimeEffect(run, index, snapshots))
+    return Risk::kHigh;
+  if (!write.subresource().empty() || !HasSequel(run, index)) return Risk::kLow;
+  // A restart sees that an object is missing, but not that it has just been changed.
+  return write.verb() == "create" ? Risk::kMedium : Risk::kHigh;
+}
+
+RatedPlan Rate(const std::vector<RunRequest>& runs, const RunRecord& reference,
                SnapshotStore& snapshots) {
-  std::map<WriteTarget, size_t> indexes;
-  const std::vector<WriteTarget> targets = TargetsOf(*reference.record, snapshots);
-  for (size_t i = 0; i < targets.size(); ++i) indexes.emplace(targets[i], i);
+  const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots);
   RatedPlan rated;
-  for (const PlannedRun& run : runs) {
-    const auto found = indexes.find(run.request.fault.trigger().write());
-    const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
-    rated.push_back(RatingOf(run, target, reference, snapshots));
-  }
+  for (const RunRequest& run : runs) rated.push_back(RatingOf(run, reference, targets, snapshots));
   return rated;
 }
 

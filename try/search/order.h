@@ -33,8 +33,11 @@ struct RatedRun {
 };
 using RatedPlan = std::vector<RatedRun>;
 
-// Rates each of `runs`, which are the first faults of a plan for `reference`.
-RatedPlan Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
+// The risk of interrupting the controller at the write with this index.
+Risk RiskOfWrite(const RunRecord& run, size_t index, SnapshotStore& snapshots);
+
+// Rates each of `runs`, which add a fault to `reference`.
+RatedPlan Rate(const std::vector<RunRequest>& runs, const RunRecord& reference,
                SnapshotStore& snapshots);
 
 struct RunIndex {

@@ -1,5 +1,6 @@
 #include "try/search/plan.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -21,12 +22,20 @@ bool IsEffectOfController(const WriteRecord& write) {
 
 // Returns whether the crash follows a write that has changed only values that states omit, such as
 // a timestamp. The next process may still read them: "the last run was just now".
-bool FollowsMaskedChange(const Segment& crash, SnapshotStore& snapshots) {
-  if (EndsConverged(crash)) return false;
-  const size_t last = crash.writes - 1;
-  const WriteRecord& write = crash.record->writes[last];
+bool FollowsMaskedChange(const RunRecord& run, const Position& crash, SnapshotStore& snapshots) {
+  if (PointAt(run, crash) != nullptr) return false;
+  const size_t last = crash.writes() - 1;
+  const WriteRecord& write = run.writes[last];
   return IsEffectOfController(write) &&
-         snapshots.Get(StateBefore(crash, last)).key == snapshots.Get(write.snapshot()).key;
+         snapshots.Get(StateBefore(run, last)).key == snapshots.Get(write.snapshot()).key;
+}
+
+// Returns the number of the run's writes before it has recovered from its last fault. That is its
+// next convergence point, unless the fault lasts for the whole run.
+size_t EndOfRecovery(const RunRecord& run) {
+  const bool lasts = run.request.faults.back().trigger().moment() == Trigger::START;
+  const size_t point = run.injections.back().position().converged();
+  return !lasts && point < run.converged.size() ? run.converged[point].writes() : run.writes.size();
 }
 
 }  // namespace
@@ -38,127 +47,138 @@ Plan::Plan(const Reference& reference, Session& session)
       reference_(*reference.run) {
   if (!reference.permits_faults) return;
   for (const WriteRecord& write : reference_.writes) usual_.insert(GroupOf(write));
-  const std::string& start = planner_.options().start;
-  Continue({}, first_);
-  AddCrashes({DescribedRun({.snapshot = start}, reference_)}, first_);
-  if (const RunRecord* old_version = reference.old_version; old_version != nullptr)
-    AddCrashes({DescribedRun({.snapshot = start, .old_version = true}, *old_version)}, first_);
-  rated_ = Rate(first_, WholeRun({.snapshot = start}, reference_), snapshots_);
+  for (const RunRecord* run : {&reference_, reference.old_version}) {
+    if (run == nullptr) continue;
+    const std::vector<RunRequest> runs = FirstRunsAfter(*run);
+    first_.append_range(runs);
+    rated_.append_range(Rate(runs, *run, snapshots_));
+  }
+}
+
+// Without --thorough, a fault comes before a restart only after a crash at convergence or at a
+// sampled write.
+std::vector<RunRequest> Plan::FirstRunsAfter(const RunRecord& run) {
+  PlanInput input = planner_.WithAllStops(run);
+  input.wants_only_stops = run.request.old_version;
+  KeepNewStates(input);
+  const std::vector<size_t> sampled = SampledWrites(run, input.options);
+  for (Stop& stop : input.stops) {
+    stop.is_sampled = input.options.thorough || PointAt(run, stop.position) != nullptr ||
+                      std::ranges::binary_search(sampled, stop.position.writes() - 1);
+  }
+  return planner_.Extensions(input);
 }
 
 // Returns the group of the write that the crash follows, if that write may have left a masked
-// value that no other history has. A write that the reference run lacks may store a timestamp
-// beside a change that leads to a known state.
-std::string Plan::DistinctWriteOf(const Segment& crash) const {
-  if (EndsConverged(crash)) return "";
-  const WriteRecord& write = crash.record->writes[crash.writes - 1];
+// value that no other run has. A write that the reference run lacks may store a timestamp beside a
+// change that leads to a known state.
+std::string Plan::DistinctWriteOf(const RunRecord& run, const Position& crash) const {
+  if (PointAt(run, crash) != nullptr) return "";
+  const WriteRecord& write = run.writes[crash.writes() - 1];
   const bool is_unusual = IsEffectOfController(write) && !usual_.contains(GroupOf(write));
-  return is_unusual || FollowsMaskedChange(crash, snapshots_) ? GroupOf(write) : "";
+  return is_unusual || FollowsMaskedChange(run, crash, snapshots_) ? GroupOf(write) : "";
 }
 
-// The key also covers the properties of a history that change the planner's choice of faults.
-engine::Key128 Plan::KeyOf(const History& history) {
-  const engine::Key128 key = oracle_.KeyOf(history);
+// The key also covers the properties of a run that change the planner's choice of faults.
+engine::Key128 Plan::KeyOf(const RunRecord& run, const Position& crash) {
+  const engine::Key128 key = oracle_.KeyOf(run, crash);
   const std::string last_write =
-      history.size() <= kMaskedCrashesMax ? DistinctWriteOf(history.back()) : "";
+      CountStops(run.request) < kMaskedCrashesMax ? DistinctWriteOf(run, crash) : "";
   const base::Hash128 hash = base::Hasher()
                                  .Hash({key.hi, key.lo})
-                                 .Bool(history[0].request.old_version)
-                                 .Bool(EndsConverged(history.back()))
+                                 .Bool(run.request.old_version)
+                                 .Bool(PointAt(run, crash) != nullptr)
                                  .Text(last_write)
                                  .Finish();
   return {hash.hi, hash.lo};
 }
 
-void Plan::Continue(const History& history, std::vector<PlannedRun>& runs) const {
-  for (RunRequest& request : planner_.RunsAfter(history, reference_))
-    runs.push_back(Continuing(history, std::move(request)));
-}
-
-std::vector<PlannedRun> Plan::After(const History& history) {
-  std::vector<PlannedRun> runs;
-  const bool is_restart_after_one_crash =
-      history.size() == 2 && history[0].crashed && !history[1].request.has_fault();
-  // No two histories reach one state of a running program, so the search would never end.
+std::vector<RunRequest> Plan::After(const RunRecord& run) {
+  const RunRequest& request = run.request;
+  // The oracle compares no state after these faults, so a restart would check nothing.
+  if (FaultThat(&FaultAction::distorts_state, request) != nullptr ||
+      FaultThat(&FaultAction::removes_inputs, request) != nullptr)
+    return {};
+  // No two runs reach one state of a running program, so the search would never end.
   const bool has_programs =
-      planner_.options().has_images || absl::c_any_of(history, [&](const Segment& one) {
-        return snapshots_.Get(one.request.snapshot).has_hidden_state;
+      planner_.options().has_images || std::ranges::any_of(run.starts, [&](const auto& start) {
+        return snapshots_.Get(start.snapshot()).has_hidden_state;
       });
-  if (history.back().record->end == RunRecord::End::kTerminated) {
-    Continue(history, runs);  // A crash may lead to the same state, but need not be selected.
-  } else if (ClusterFailureIn(history) != nullptr) {
-    if (history.size() == 1) AddFaultsInRecovery(history[0], runs);
-  } else if (planner_.options().thorough && !has_programs) {
-    AddCrashes(history, runs);
-  } else if (is_restart_after_one_crash) {
-    AddSecondCrashes(history, runs);
+  const bool has_cluster_fault = ClusterFaultIn(request) != nullptr;
+  const bool takes_all_states = planner_.options().thorough && !has_programs && !has_cluster_fault;
+  if (!takes_all_states && CountIndependent(request) > 1) return {};
+  PlanInput input = planner_.WithAllStops(run);
+  input.wants_only_stops = true;
+  if (takes_all_states) {
+    KeepNewStates(input);
+  } else {
+    KeepRecovery(input);
   }
+  for (Stop& stop : input.stops) stop.is_sampled = input.options.thorough;
+  std::vector<RunRequest> runs = FailedWritesInRecovery(run);
+  runs.append_range(planner_.Extensions(input));
   return runs;
 }
 
-void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
-  const Segment whole = history.back();
-  // The oracle does not compare states after this fault, so a restart would check nothing.
-  if (ActionOf(whole.request.fault).distorts_state) return;
-  const std::vector<WriteRecord>& writes = whole.record->writes;
-  const auto hit =
-      absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });
-  const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
-  // After a fault, the masked changes of one group merge, or the runs would be quadratic in them.
-  const bool is_fault_free = history.size() == 1 && !whole.request.has_fault();
-  for (const Segment& crash : CrashesOf(whole, snapshots_)) {
-    history.back() = crash;
-    if (crash.writes < before_fault) continue;
-    const bool is_new_state = states_.insert(KeyOf(history)).second;
-    if (is_new_state || (is_fault_free && FollowsMaskedChange(crash, snapshots_))) {
-      Continue(history, runs);
-    } else if (history.size() > kMaskedCrashesMax && !DistinctWriteOf(crash).empty()) {
-      has_skipped_masked_crash_ = true;
-    }
-  }
+// Drops the crashes whose states are known.
+void Plan::KeepNewStates(PlanInput& input) {
+  const RunRecord& run = input.reference;
+  std::erase_if(input.stops, [&](const Stop& stop) {
+    if (!stop.fault || states_.insert(KeyOf(run, stop.position)).second) return false;
+    // After a fault, the masked changes of one group merge, or the runs would be quadratic in them.
+    if (run.request.faults.empty()) return !FollowsMaskedChange(run, stop.position, snapshots_);
+    has_skipped_masked_crash_ |= CountStops(run.request) >= kMaskedCrashesMax &&
+                                 !DistinctWriteOf(run, stop.position).empty();
+    return true;
+  });
 }
 
-// Adds a fault of the controller to a fault of the cluster. Without --thorough, that happens only
-// at each kind of write that the reference run lacks and that does more than report a status.
-void Plan::AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& runs) const {
-  const Fault& fault = failure.request.fault;
-  if (fault.trigger().has_write() || ActionOf(fault).removes_inputs) return;
-  const bool is_thorough = planner_.options().thorough;
-  const std::vector<WriteRecord>& writes = failure.record->writes;
-  std::vector<size_t> targets;
+// Keeps a crash at each kind of write that only the recovery from the run's fault makes. Doing so
+// after the others too would take a number of runs that is quadratic in the writes.
+void Plan::KeepRecovery(PlanInput& input) {
+  const RunRecord& run = input.reference;
+  const bool has_cluster_fault = ClusterFaultIn(run.request) != nullptr;
   std::set<std::string> groups = usual_;
-  for (size_t i = failure.record->observations.impact().writes(); i < writes.size(); ++i) {
-    const WriteRecord& write = writes[i];
+  std::erase_if(input.stops, [&](const Stop& stop) {
+    if (!stop.fault) return false;
+    if (PointAt(run, stop.position) != nullptr || stop.position.writes() > EndOfRecovery(run))
+      return true;
+    const WriteRecord& write = run.writes[stop.position.writes() - 1];
+    if (write.by() == WriteRecord::CLUSTER || write.by() == WriteRecord::USER) return true;
+    const bool is_new = groups.insert(GroupOf(write)).second;
+    // A state does not show a fault of the cluster that is in progress.
+    if (has_cluster_fault) return !is_new && !input.options.thorough;
+    return !is_new || states_.contains(KeyOf(run, stop.position));
+  });
+}
+
+// Fails the controller's writes during a fault of the cluster. Without --thorough, that loses one
+// request of each kind that the reference run lacks and that does more than report a status.
+std::vector<RunRequest> Plan::FailedWritesInRecovery(const RunRecord& run) const {
+  const Fault& fault = run.request.faults[0];
+  const bool is_thorough = planner_.options().thorough;
+  if (run.request.faults.size() > 1 || !ActionOf(fault).fails_cluster ||
+      fault.trigger().has_write() || !(ActionOf(fault).lasts || is_thorough))
+    return {};
+  const PlanInput input = planner_.InputFor(run);
+  std::set<WriteTarget> targets;
+  std::set<std::string> groups = usual_;
+  for (size_t i = run.observations.impact().writes(); i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
     if (!IsEffectOfController(write) || write.step() != StepOf(fault)) continue;
     const bool is_new_action =
         write.subresource() != "status" && groups.insert(GroupOf(write)).second;
-    if (is_new_action || is_thorough) targets.push_back(i);
+    if (is_new_action || is_thorough) targets.insert(input.targets[i]);
   }
-  if (targets.empty()) return;
-  if (ActionOf(fault).lasts || is_thorough) {
-    for (RunRequest& request : planner_.RunsBeside(failure, targets))
-      runs.push_back({{}, std::move(request)});
+  std::vector<RunRequest> runs;
+  for (const FaultAction* action : planner_.ActionsFor(run)) {
+    const bool applies = is_thorough ? action->fails_write : action == &kLostRequest;
+    if (applies && !targets.empty()) runs.append_range(ExtensionsBy(*action, input));
   }
-  if (ActionOf(fault).lasts) return;
-  for (const Segment& crash : CrashesOf(failure, snapshots_)) {
-    if (!EndsConverged(crash) && absl::c_binary_search(targets, crash.writes - 1))
-      Continue({crash}, runs);
-  }
-}
-
-// Crashes the controller again at each kind of write that only its recovery makes. Doing so after
-// the others too would take a number of runs that is quadratic in the writes.
-void Plan::AddSecondCrashes(History history, std::vector<PlannedRun>& runs) {
-  const Segment whole = history.back();
-  std::set<std::string> groups = usual_;
-  for (const Segment& crash : CrashesOf(whole, snapshots_)) {
-    if (EndsConverged(crash)) break;
-    const WriteRecord& write = whole.record->writes[crash.writes - 1];
-    if (write.by() == WriteRecord::CLUSTER || write.by() == WriteRecord::USER) continue;
-    history.back() = crash;
-    const bool is_new_group = groups.insert(GroupOf(write)).second;
-    if (is_new_group && !states_.contains(KeyOf(history))) Continue(history, runs);
-  }
+  std::erase_if(runs, [&](const RunRequest& one) {
+    return !targets.contains(one.faults.back().trigger().write());
+  });
+  return runs;
 }
 
 }  // namespace try_

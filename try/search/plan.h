@@ -22,12 +22,12 @@ class Plan {
   const Planner& planner() const { return planner_; }
 
   // The runs with a first fault, in the order of their writes.
-  const std::vector<PlannedRun>& first() const { return first_; }
+  const std::vector<RunRequest>& first() const { return first_; }
   const RatedPlan& rated() const { return rated_; }  // One for each of those runs.
 
-  // Returns the runs that continue a history that has passed or ends in a shutdown. Only a thorough
-  // plan remembers them, to reach each state once.
-  std::vector<PlannedRun> After(const History& history);
+  // Returns the runs that add a fault to one that has passed. Only a thorough plan remembers them,
+  // to reach each state once.
+  std::vector<RunRequest> After(const RunRecord& run);
 
   // The number of distinct states from which the controller is restarted.
   size_t states() const { return states_.size(); }
@@ -37,12 +37,12 @@ class Plan {
   bool has_skipped_masked_crash() const { return has_skipped_masked_crash_; }
 
  private:
-  std::string DistinctWriteOf(const Segment& crash) const;
-  engine::Key128 KeyOf(const History& history);
-  void Continue(const History& history, std::vector<PlannedRun>& runs) const;
-  void AddCrashes(History history, std::vector<PlannedRun>& runs);
-  void AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& runs) const;
-  void AddSecondCrashes(History history, std::vector<PlannedRun>& runs);
+  std::string DistinctWriteOf(const RunRecord& run, const Position& crash) const;
+  engine::Key128 KeyOf(const RunRecord& run, const Position& crash);
+  std::vector<RunRequest> FirstRunsAfter(const RunRecord& run);
+  void KeepNewStates(PlanInput& input);
+  void KeepRecovery(PlanInput& input);
+  std::vector<RunRequest> FailedWritesInRecovery(const RunRecord& run) const;
 
   const Planner planner_;
   Oracle& oracle_;
@@ -51,7 +51,7 @@ class Plan {
   std::set<std::string> usual_;  // The groups of the reference run's writes.
   std::set<engine::Key128> states_;
   bool has_skipped_masked_crash_ = false;
-  std::vector<PlannedRun> first_;
+  std::vector<RunRequest> first_;
   RatedPlan rated_;
 };
 

@@ -10,15 +10,10 @@
 #include <vector>
 
 #include "try/faults/actions.h"
+#include "try/faults/lists.h"
 #include "try/faults/pod_table.h"
 
 namespace try_ {
-
-// A run, and the history that it continues.
-struct PlannedRun {
-  History before;  // Empty, or ends in a crash or a shutdown.
-  RunRequest request;
-};
 
 class Planner {
  public:
@@ -26,15 +21,17 @@ class Planner {
   Planner(SnapshotStore& snapshots, PlannerOptions options)
       : snapshots_(snapshots), options_(std::move(options)) {}
 
-  // Returns the runs with a selected fault that can follow `history`, which is empty or ends in a
-  // crash or a shutdown. Runs from the initial snapshot target the writes of `reference`. A plain
-  // restart counts as the fault that precedes it.
-  std::vector<RunRequest> RunsAfter(const History& history, const RunRecord& reference) const;
+  // Returns the input for the faults after those of `run`, without any stop.
+  PlanInput InputFor(const RunRecord& run) const;
 
-  // Returns the runs that repeat `failure`, a run from the initial snapshot whose only fault is one
-  // of the cluster, and that also fail one of the writes with these indexes.
-  std::vector<RunRequest> RunsBeside(const Segment& failure,
-                                     const std::vector<size_t>& writes) const;
+  // Returns the same with each stop that the run has.
+  PlanInput WithAllStops(const RunRecord& run) const;
+
+  // Returns the selected actions that apply to `run`.
+  std::vector<const FaultAction*> ActionsFor(const RunRecord& run) const;
+
+  // Returns the requests that repeat the input's run, and add a later fault with a selected action.
+  std::vector<RunRequest> Extensions(const PlanInput& input) const;
 
   // Returns why a plan for `reference` has no run with this action, as a clause.
   std::string WhyUnplanned(const FaultAction& action, const RunRecord& reference) const;
@@ -46,43 +43,27 @@ class Planner {
   const PlannerOptions& options() const { return options_; }
 
  private:
-  std::vector<const FaultAction*> ActionsFor(const RunRecord& reference) const;
-  PlanInput InputFor(const RunRecord& reference) const;
-  bool MayRestartWithFault(const History& history) const;
-
   SnapshotStore& snapshots_;
   const PlannerOptions options_;
 };
 
-// Returns the run of `request` after `history`. If the request replaces the Pod of a crashed
-// controller for no other reason, the description of the crash says so.
-PlannedRun Continuing(History history, RunRequest request);
+// Returns the requests that repeat the input's run, and add a later fault with this action.
+std::vector<RunRequest> ExtensionsBy(const FaultAction& action, const PlanInput& input);
 
-// Returns the action that a run tests. That of a plain restart is the crash or the shutdown
-// before it.
-const FaultAction& ActionOf(const PlannedRun& run);
+// Returns the action that a run tests, which is its last. An upgrade counts as a crash.
+const FaultAction& ActionOf(const RunRequest& run);
 
 // An action at one kind of moment, or in one cell of the table of Pod faults. Any other fault of
 // the cluster is one kind at any moment. The search gives each such kind an early run.
 struct RunKind {
   size_t rank;  // See RankOf.
   Trigger::Moment moment = Trigger::START;
-  std::string during = {};
+  std::string holder = {};  // The action that holds up the controller for an early step.
   std::optional<PodCell> cell = {};
   bool replaces_crashed_pod = false;
   friend auto operator<=>(const RunKind&, const RunKind&) = default;
 };
-RunKind KindOf(const PlannedRun& run);
-
-// Returns the faults of a history in one line, or "no faults".
-std::string Describe(const History& history);
-std::string Describe(const PlannedRun& run);
-
-// Returns WholeRun(request, record) with the description of its fault.
-Segment DescribedRun(const RunRequest& request, const RunRecord& record);
-
-// Returns the descriptions of the faults and crashes in `history`, in order.
-std::vector<std::string> FaultsIn(const History& history);
+RunKind KindOf(const RunRequest& run);
 
 }  // namespace try_
 

@@ -3,7 +3,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "try/search/reference.h"
@@ -40,19 +39,11 @@ std::optional<std::string> FirstDifferenceFrom(const std::string& digests,
   return absl::StrCat("request ", line + 1, ", ", parts.back());
 }
 
-// Returns the snapshots of a run, with which a later one identifies its stale state.
-std::vector<std::string> StatesOf(const Segment& run) {
-  std::vector<std::string> states = {run.request.snapshot};
-  for (const WriteRecord& write : run.record->writes) states.push_back(write.snapshot());
-  return states;
-}
-
 // Returns the value of Schedule.stacks.
-std::string DigestOfStacks(History history, const RunRecord& reference) {
-  history.push_back(WholeRun({}, reference));
+std::string DigestOfStacks(const RunRecord& run, const RunRecord& reference) {
   std::string lines;
-  for (const Segment& segment : history) {
-    for (const WriteRecord& write : segment.record->writes) lines += CallSiteOf(write);
+  for (const RunRecord* one : {&run, &reference}) {
+    for (const WriteRecord& write : one->writes) lines += CallSiteOf(write);
   }
   return lines.empty() ? "" : base::Sha256Hex(lines);
 }
@@ -61,125 +52,57 @@ absl::Status Differs(const std::string& what) {
   return absl::FailedPreconditionError("the replay differs from the recording at " + what);
 }
 
-Shortcuts ShortcutsOf(const schedule::Recording& recording) {
-  return recording.avoids_long_jumps() ? Shortcuts::kLearned : Shortcuts::kLongJumps;
-}
-
-// Returns the request for `run`, which continues the history `before`.
-absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const History& before,
-                                           const PlannerOptions& options) {
-  RunRequest request = {.snapshot = before.empty() ? options.start : before.back().snapshot,
-                        .fault = FaultOf(run, options.workload),
-                        .seed = run.recording().seed(),
-                        .repetition = kExactRepetition,
-                        .shortcuts = ShortcutsOf(run.recording()),
-                        .old_version = run.old_version(),
-                        .replaces_pod = run.recording().replaces_pod()};
-  if (!ActionOf(request.fault).serves_old_state) return request;
-  const size_t stale_writes = run.recording().stale_writes();
-  if (before.empty() || stale_writes > before[0].record->writes.size())
-    return Differs("its stale state");
-  request.fault.set_snapshot(StatesOf(before[0])[stale_writes]);
-  return request;
-}
-
-// Returns the prefix of `whole` that ends in the crash of `run`. Generated names are recognized
-// only after the reference runs, so the crash point is found by its position.
-absl::StatusOr<Segment> RecordedCrash(const schedule::Run& run, const Segment& whole,
-                                      SnapshotStore& snapshots) {
-  const schedule::Recording& recording = run.recording();
-  for (Segment& crash : CrashesOf(whole, snapshots)) {
-    if (crash.writes != recording.writes() || crash.converged != recording.converged()) continue;
-    crash.crash_text = Describe(run.crash());
-    return crash;
-  }
-  return Differs("its crash point");
-}
-
-// The finding's descriptions of the faults also say what their writes change.
-void UseDescriptionsOf(const reports::CauseReport& finding, History& history) {
-  if (std::cmp_not_equal(FaultsIn(history).size(), finding.injected_faults_size())) return;
-  auto next = finding.injected_faults().begin();
-  for (Segment& segment : history) {
-    if (!segment.fault_text.empty()) segment.fault_text = *next++;
-    if (!segment.crash_text.empty()) segment.crash_text = *next++;
-  }
-}
-
-schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
-                                const SnapshotStore& snapshots) {
-  schedule::Recording recording;
-  recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
-  recording.set_replaces_pod(segment.request.replaces_pod);
-  recording.set_seed(segment.request.seed);
-  if (const Fault& fault = segment.request.fault; ActionOf(fault).serves_old_state) {
-    const std::vector<std::string> states = StatesOf(first);
-    const auto stale = absl::c_find(states, fault.snapshot());
-    STOPGAP_CHECK(stale != states.end(), "a stale state is a state of the first run");
-    recording.set_stale_writes(static_cast<uint32_t>(stale - states.begin()));
-  }
-  if (segment.crashed) {
-    recording.set_writes(static_cast<uint32_t>(segment.writes));
-    recording.set_converged(static_cast<uint32_t>(segment.converged));
-  }
-  recording.set_trace(DigestsOf(snapshots.TraceOf(*segment.record)));
-  return recording;
+RunRequest RecordedRequest(const schedule::Schedule& schedule, const PlannerOptions& options) {
+  const schedule::Run& run = schedule.run();
+  const schedule::Recording& recording = schedule.recording();
+  return {.faults = WithStepLabels({run.faults().begin(), run.faults().end()}, options.workload),
+          .seed = recording.seed(),
+          .repetition = kExactRepetition,
+          .shortcuts = recording.avoids_long_jumps() ? Shortcuts::kLearned : Shortcuts::kLongJumps,
+          .old_version = run.old_version(),
+          .walk = run.walk()};
 }
 
 }  // namespace
 
-schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& reference,
+schedule::Schedule RecordedScheduleOf(const RunRecord& run, const RunRecord& reference,
                                       const WorkerPool& pool, SnapshotStore& snapshots) {
-  schedule::Schedule schedule = ScheduleOf(history, snapshots);
-  for (int at = 0; at < schedule.runs_size(); ++at) {
-    *schedule.mutable_runs(at)->mutable_recording() =
-        RecordingOf(history[at], history[0], snapshots);
-  }
+  schedule::Schedule schedule;
+  *schedule.mutable_run() = ScheduleOf(run, snapshots);
+  schedule::Recording& recording = *schedule.mutable_recording();
+  recording.set_avoids_long_jumps(run.request.shortcuts == Shortcuts::kLearned);
+  recording.set_seed(run.request.seed);
+  recording.set_trace(DigestsOf(snapshots.TraceOf(run)));
   schedule.mutable_longest_wait_ms()->Assign(pool.longest_wait_ms().begin(),
                                              pool.longest_wait_ms().end());
   schedule.mutable_locks()->Assign(pool.locks().begin(), pool.locks().end());
   schedule.set_predicts_commits(!pool.known_commits().empty());
-  schedule.set_stacks(DigestOfStacks(history, reference));
-  if (history[0].record != &reference)
-    schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
+  schedule.set_stacks(DigestOfStacks(run, reference));
+  if (&run != &reference) schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
   return schedule;
 }
 
-absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
-                               WorkerPool& pool, SnapshotStore& snapshots) {
-  STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
+absl::StatusOr<const RunRecord*> Repeat(const schedule::Schedule& schedule,
+                                        const PlannerOptions& options, WorkerPool& pool,
+                                        SnapshotStore& snapshots) {
   pool.set_longest_wait_ms({schedule.longest_wait_ms().begin(), schedule.longest_wait_ms().end()});
   pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
-  if (schedule.predicts_commits()) LearnCommits(options.start, pool);
-  History history;
-  for (const schedule::Run& run : schedule.runs()) {
-    ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));
-    ASSIGN_OR_RETURN(Segment segment, Execute(request, pool));
-    std::vector<std::string> trace = snapshots.TraceOf(*segment.record);
-    if (run.recording().may_be_cut())
-      trace.resize(std::min(trace.size(), run.recording().trace().size() / kDigits));
-    if (const auto difference = FirstDifferenceFrom(run.recording().trace(), trace)) {
-      return Differs(absl::StrCat(*difference, ", in run ", history.size() + 1));
-    }
-    if (run.has_crash()) {
-      ASSIGN_OR_RETURN(segment, RecordedCrash(run, segment, snapshots));
-    }
-    history.push_back(std::move(segment));
-  }
-  const RunRecord* without_faults = history[0].record;
+  if (schedule.predicts_commits()) LearnCommits(pool);
+  ASSIGN_OR_RETURN(const RunRecord* run, Execute(RecordedRequest(schedule, options), pool));
+  if (const auto difference =
+          FirstDifferenceFrom(schedule.recording().trace(), snapshots.TraceOf(*run)))
+    return Differs(*difference);
+  const RunRecord* reference = run;
   if (schedule.has_reference_trace()) {  // The finding is a difference from it.
-    ASSIGN_OR_RETURN(const Segment reference,
-                     Execute({.snapshot = options.start, .repetition = kExactRepetition}, pool));
+    ASSIGN_OR_RETURN(reference, Execute({.repetition = kExactRepetition}, pool));
     if (const auto difference =
-            FirstDifferenceFrom(schedule.reference_trace(), snapshots.TraceOf(*reference.record))) {
+            FirstDifferenceFrom(schedule.reference_trace(), snapshots.TraceOf(*reference))) {
       return Differs(*difference + ", in the run without faults");
     }
-    without_faults = reference.record;
   }
-  if (DigestOfStacks(history, *without_faults) != schedule.stacks())
+  if (DigestOfStacks(*run, *reference) != schedule.stacks())
     return Differs("the source lines of its writes");
-  UseDescriptionsOf(schedule.finding(), history);
-  return history;
+  return run;
 }
 
 std::optional<std::string> FirstDifference(const RunRecord& a, const RunRecord& b,

@@ -1,7 +1,7 @@
-// Executes a history again exactly, without the oracles, and compares the traces.
+// Executes a run again exactly, without the oracles, and compares the traces.
 //
-// The recordings in a schedule (schedule.proto) hold each run's seed, the position of its crash and
-// a short digest of each line of its trace.
+// The recording in a schedule (schedule.proto) holds the run's seed and a short digest of each line
+// of its trace.
 
 #ifndef TRY_SEARCH_RECORDING_H_
 #define TRY_SEARCH_RECORDING_H_
@@ -18,15 +18,16 @@
 
 namespace try_ {
 
-// Returns ScheduleOf `history` with its recordings. Its logs must not have been discarded.
-schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& reference,
+// Returns a schedule with `run` and its recording. Its log must not have been discarded.
+schedule::Schedule RecordedScheduleOf(const RunRecord& run, const RunRecord& reference,
                                       const WorkerPool& pool, SnapshotStore& snapshots);
 
-// Executes the valid runs of a schedule once, and the run without faults unless they begin with
-// that. Both start from `options.start`. Errors: FailedPrecondition, with the first request that
+// Executes the valid run of a schedule once, and the run without faults unless it is that.
+// Errors: FailedPrecondition, with the first request that
 // differs; Unavailable if a sandbox failed; Cancelled if interrupted.
-absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
-                               WorkerPool& pool, SnapshotStore& snapshots);
+absl::StatusOr<const RunRecord*> Repeat(const schedule::Schedule& schedule,
+                                        const PlannerOptions& options, WorkerPool& pool,
+                                        SnapshotStore& snapshots);
 
 // Describes the first line in which two executions of a run differ, such as "request 12, PUT
 // /api/…".

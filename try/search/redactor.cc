@@ -44,8 +44,8 @@ Environment RedactorOf(Session& session) {
   const QuotedRuns& quoted = session.quoted();
   std::vector<const RunRecord*> runs;
   if (quoted.reference != nullptr) runs.push_back(quoted.reference);
-  for (const Segment& segment : quoted.differing) runs.push_back(segment.record);
-  for (const Segment& segment : quoted.last) runs.push_back(segment.record);
+  runs.append_range(quoted.differing);
+  if (quoted.last != nullptr) runs.push_back(quoted.last);
   std::set<std::string> ids = {start}, values;
   for (const RunRecord* run : runs) {
     for (const WriteRecord& write : run->writes) {

@@ -159,9 +159,7 @@ std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
 
 // Returns null if interrupted.
 const RunRecord* RunWithoutController(Session& session) {
-  RunRequest request = RunWithoutFaults(session);
-  request.without_controller = true;
-  return session.pool().Run(request);
+  return session.pool().Run({.without_controller = true});
 }
 
 // Executes the run without the controller only if it can change the evidence.
@@ -229,8 +227,7 @@ absl::Status AdoptRun(const RunRecord* run, Session& session, Reference& referen
 }
 
 absl::Status RunOldVersion(Session& session, Reference& reference) {
-  const RunRecord* record =
-      session.pool().Run({.snapshot = session.opened().snapshot(), .old_version = true});
+  const RunRecord* record = session.pool().Run({.old_version = true});
   if (record == nullptr) return absl::CancelledError("interrupted");
   absl::Status status =
       record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
@@ -248,23 +245,22 @@ absl::Status RunOldVersion(Session& session, Reference& reference) {
 void TryKnownCommits(Session& session) {
   if (config::HasWholeRuns(session.campaign())) return;
   WorkerPool& pool = session.pool();
-  LearnCommits(session.opened().snapshot(), pool);
+  LearnCommits(pool);
   if (pool.known_commits().empty()) return;
-  const RunRecord* run = pool.Run(RunWithoutFaults(session));
+  const RunRecord* run = pool.Run({});
   if (run != nullptr && run->was_mispredicted) pool.set_known_commits("");
 }
 
 // Executes a run without shortcuts and then, if that converges, one with those that it allows.
 const RunRecord* RunWithLearnedShortcuts(Session& session) {
-  const protocol::Opened& opened = session.opened();
   WorkerPool& pool = session.pool();
-  const RunRecord* run = pool.Run(RunWithoutShortcuts(opened.snapshot()));
+  const RunRecord* run = pool.Run(RunWithoutShortcuts());
   if (run == nullptr || run->end != RunRecord::End::kConverged) return run;
   pool.set_longest_wait_ms(run->longest_wait_ms);
   pool.set_locks(run->locks);
   TryKnownCommits(session);
-  PrefetchExperiments(opened.snapshot(), pool);
-  return pool.Run(RunWithoutFaults(session));
+  PrefetchExperiments(pool);
+  return pool.Run({});
 }
 
 std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
@@ -275,7 +271,6 @@ std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
   return std::make_unique<Oracle>(
       run, session.judging_runner(), session.snapshots(),
       OracleOptions{
-          .start = session.opened().snapshot(),
           .at_most_once = {campaign.at_most_once().begin(), campaign.at_most_once().end()},
           .rules = RulesOf(campaign),
           .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
@@ -286,16 +281,17 @@ std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
 // Gives the oracle the runs with which it may judge a difference.
 void PlanExperiments(const RunRecord& run, Session& session, Oracle& oracle) {
   const auto runs_of = [&](std::vector<std::string> faults) {
-    const Planner planner(session.snapshots(),
-                          {.start = session.opened().snapshot(),
-                           .faults = std::move(faults),
-                           .has_images = !session.campaign().images().empty()});
-    return planner.RunsAfter({}, run);
+    const Planner planner(
+        session.snapshots(),
+        {.faults = std::move(faults), .has_images = !session.campaign().images().empty()});
+    return planner.Extensions(planner.InputFor(run));
   };
   oracle.bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));
   if (!run.observations.real_images().empty()) {  // Only real members hold elections.
     std::vector<RunRequest> failovers = runs_of({kKilledContainer.name, kEvictedPod.name});
-    std::erase_if(failovers, [](const RunRequest& one) { return one.fault.trigger().has_write(); });
+    std::erase_if(failovers, [](const RunRequest& one) {
+      return one.faults[0].trigger().moment() == Trigger::AFTER_WRITE;
+    });
     oracle.set_failovers(std::move(failovers));
   }
   oracle.bookkeeping().set_targets(TargetsOfController(run, session.snapshots()));
@@ -311,7 +307,7 @@ absl::Status FillReference(Session& session, Reference& reference) {
   AddOpaqueFiles(run, Rules(RulesOf(session.campaign())), snapshots, reference.rules,
                  reference.health);
   RETURN_IF_ERROR(CheckHealthUnlessViolated(reference));
-  if (session.campaign().has_upgrade_from()) RETURN_IF_ERROR(RunOldVersion(session, reference));
+  if (PlannerOptionsOf(session).upgrade) RETURN_IF_ERROR(RunOldVersion(session, reference));
   if (reference.permits_faults && !EndlessDeletionsIn(run, session).empty()) {
     reference.health.problems =
         ProblemsBesideDeletions(run, Rules(RulesOf(session.campaign())), reference.rules);
@@ -323,8 +319,8 @@ absl::Status FillReference(Session& session, Reference& reference) {
 
 }  // namespace
 
-void LearnCommits(const std::string& start, WorkerPool& pool) {
-  const RunRequest first = RunWithoutShortcuts(start);
+void LearnCommits(WorkerPool& pool) {
+  const RunRequest first = RunWithoutShortcuts();
   RunRequest second = first;
   ++second.seed;
   second.skipped_seconds = kSkippedSeconds;
@@ -343,7 +339,7 @@ Reference RunReference(Session& session) {
 
 Reference ProbeReference(Session& session) {
   Reference reference;
-  const RunRecord* run = session.pool().Run(RunWithoutShortcuts(session.opened().snapshot()));
+  const RunRecord* run = session.pool().Run(RunWithoutShortcuts());
   reference.status = AdoptRun(run, session, reference);
   return reference;
 }
@@ -356,7 +352,7 @@ std::vector<std::string> ProposeExpectations(const Reference& reference, Session
   if (samples.empty()) return {};
   // These are the seeds with which the oracles look for a random choice. See Alternatives::Orders.
   std::vector<const RunRecord*> runs;
-  RunRequest request = RunWithoutFaults(session);
+  RunRequest request;
   for (request.seed = 0; request.seed <= kOrders; ++request.seed) {
     const RunRecord* run = session.pool().Run(request);
     if (run == nullptr) return {};

@@ -32,7 +32,7 @@ struct Reference {
   std::unique_ptr<Oracle> oracle = nullptr;
   std::vector<WriteTarget> targets = {};   // One for each write of the run.
   std::vector<std::string> labels = {};    // The same.
-  const RunRecord* old_version = nullptr;  // The run of `upgrade-from`, if that is set.
+  const RunRecord* old_version = nullptr;  // The run of `upgrade-from`, if faults upgrade it.
   // False if the run violates an invariant, and also has a problem. That violation is a finding,
   // but no other run can be compared with this one.
   bool permits_faults = true;
@@ -41,8 +41,8 @@ struct Reference {
 };
 
 // Gives `pool` the commits to PostgreSQL that have the same results with other random numbers and
-// another clock, if there are any. `start` is the ID of the initial snapshot.
-void LearnCommits(const std::string& start, WorkerPool& pool);
+// another clock, if there are any.
+void LearnCommits(WorkerPool& pool);
 
 // Executes the reference runs. The result refers to `session`.
 Reference RunReference(Session& session);

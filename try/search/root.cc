@@ -12,7 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/sha256.h"
-#include "try/faults/action.h"
+#include "try/faults/lists.h"
 #include "try/oracles/checks/future_times.h"
 #include "try/oracles/checks/state.h"
 #include "try/search/harm.h"
@@ -66,29 +66,31 @@ struct Course {
   std::set<size_t> reactions = {};  // Those after the controller's first change since each fault.
 };
 
-Course CourseOf(const History& history, int64_t step, SnapshotStore& snapshots) {
-  Course course = {.states = {&snapshots.Get(history[0].request.snapshot)}};
-  for (const Segment& segment : history) {
-    const bool crashes_at_write = segment.crashed && !EndsConverged(segment);
-    bool awaits_reaction = &segment != &history[0];
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      const bool by_user = write.by() == WriteRecord::USER;
-      const bool is_beyond_step = write.step() > step || (by_user && write.step() == step);
-      if (is_beyond_step) break;
-      if (by_user) course.begin = course.states.size() - 1;
-      if (write.faulted()) awaits_reaction = true;
-      const bool precedes_crash = crashes_at_write && i + 1 == segment.writes;
-      if (write.faulted() || precedes_crash) course.faulted = &write;
-      if (!IsSignificant(write)) continue;
-      const size_t index = course.states.size();
-      course.states.push_back(&snapshots.Get(write.snapshot()));
-      if (write.by() != WriteRecord::CONTROLLER) continue;
-      course.own.push_back(index);
-      if (awaits_reaction && !write.faulted()) {
-        course.reactions.insert(index);
-        awaits_reaction = false;
-      }
+Course CourseOf(const RunRecord& run, int64_t step, SnapshotStore& snapshots) {
+  Course course = {.states = {&snapshots.Get(run.initial_snapshot())}};
+  std::set<size_t> before_crashes;
+  for (size_t at = 0; at < run.request.faults.size(); ++at) {
+    if (IsCrash(run.request.faults[at])) before_crashes.insert_range(WritesHitBy(at, run));
+  }
+  bool awaits_reaction = false;
+  for (size_t i = 0; i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
+    const bool by_user = write.by() == WriteRecord::USER;
+    const bool is_beyond_step = write.step() > step || (by_user && write.step() == step);
+    if (is_beyond_step) break;
+    if (by_user) course.begin = course.states.size() - 1;
+    const protocol::Start& start = StartBefore(run, i);
+    const bool follows_restart = &start != &run.starts[0] && start.position().writes() == i;
+    if (write.faulted() || follows_restart) awaits_reaction = true;
+    if (write.faulted() || before_crashes.contains(i)) course.faulted = &write;
+    if (!IsSignificant(write)) continue;
+    const size_t index = course.states.size();
+    course.states.push_back(&snapshots.Get(write.snapshot()));
+    if (write.by() != WriteRecord::CONTROLLER) continue;
+    course.own.push_back(index);
+    if (awaits_reaction && !write.faulted()) {
+      course.reactions.insert(index);
+      awaits_reaction = false;
     }
   }
   return course;
@@ -100,7 +102,7 @@ struct Departure {
     kEvent,        // A violation, or an effect that occurs too often.
     kProcess,      // A failure of the controller itself.
     kWrong,        // A write that the reference run lacks.
-    kMissed,       // A write of the reference run that the history lacks.
+    kMissed,       // A write of the reference run that the run lacks.
     kUnhealthy,    // The lasting effect of a fault of the cluster. Its index is the check.
     kWrongStatus,  // A status usually reflects other differences.
     kMissedStatus,
@@ -198,8 +200,8 @@ Departures DeparturesOf(const Differences& differences, const Course& failing,
 }
 
 // Returns whether a write changes the part of the state that a difference is about.
-bool Affects(const Segment& segment, size_t index, Difference one, SnapshotStore& snapshots) {
-  const WriteRecord& write = segment.record->writes[index];
+bool Affects(const RunRecord& run, size_t index, Difference one, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
   const bool is_object = one.object.type == Subject::Type::kObject;
   if (is_object && FamilyOf(snapshots.SubjectOf(write)) != FamilyOf(one.object)) return false;
   if (IsAboutEntry(one) && OracleOf(one) == OracleKind::kEffects) {
@@ -210,7 +212,7 @@ bool Affects(const Segment& segment, size_t index, Difference one, SnapshotStore
   }
   if ((one.kind == kRepeated || one.kind == kOmitted) && write.verb() == "delete") return false;
   if (!one.condition_status.empty()) one.field += ".status";  // Later writes may reword it.
-  return Probe(snapshots.Get(StateBefore(segment, index)), one) !=
+  return Probe(snapshots.Get(StateBefore(run, index)), one) !=
          Probe(snapshots.Get(write.snapshot()), one);
 }
 
@@ -249,28 +251,29 @@ std::string WordsOf(const std::string& message) {
 // Returns the value of Root::fault for a controller that omits its very first reaction to a step.
 // No line of it has then written anything, so only the fault shows where it has dropped the work:
 // at a failed read, at a failed write, or by missing the event.
-std::string WayOfDropping(const History& history) {
-  const Fault& fault = history.back().request.fault;
-  const FaultAction* during = FindAction(fault.trigger().during());
-  const FaultAction& action = during != nullptr ? *during : ActionOf(fault);
+std::string WayOfDropping(const RunRecord& run) {
+  const Faults& faults = run.request.faults;
+  const bool has_holder = faults.size() > 1 && IsHolder(faults, faults.size() - 2);
+  const FaultAction& action =
+      ActionOf(has_holder ? faults[faults.size() - 2] : FaultOfLastProcess(run.request));
   if (action.fails_reads) return "read";
   return action.fails_write ? "write" : "";
 }
 
 // Returns the value of Root::fault for a history with a fault of the cluster. Many causes leave a
 // resource unready, so only the fault tells them apart. All ways of losing a Pod count as one.
-std::string KindOfFailure(const History& history) {
-  const Segment* failure = ClusterFailureIn(history);
-  STOPGAP_CHECK(failure != nullptr, "the history has no fault of the cluster");
-  const FaultAction& action = ActionOf(*ClusterFaultIn(failure->request.fault));
-  return action.stops_pod ? "" : action.name;
+std::string KindOfFailure(const RunRecord& run) {
+  const Fault* failure = ClusterFaultIn(run.request);
+  return failure == nullptr || ActionOf(*failure).stops_pod ? "" : failure->action();
 }
 
 // A request that fails after a crash is no cause of its own if the crash alone does the same harm.
-void LinkWithPlainRestart(const History& history, Root root, Roots& roots) {
-  const bool has_other_fault = history.back().request.has_fault() && root.fault.empty();
-  if (history.size() != 2 || has_other_fault) return;
-  root.fault = absl::StrCat("crash ", history[0].writes, " ", history[0].converged);
+void LinkWithPlainRestart(const RunRecord& run, Root root, Roots& roots) {
+  const bool has_other_fault =
+      !FaultOfLastProcess(run.request).action().empty() && root.fault.empty();
+  if (CountStops(run.request) != 1 || run.starts.size() < 2 || has_other_fault) return;
+  const Position& crash = run.starts[1].position();
+  root.fault = absl::StrCat("crash ", crash.writes(), " ", crash.converged());
   root.only_connects = true;
   roots.insert(root);
 }
@@ -328,17 +331,17 @@ void AddLinks(const Difference& one, const std::string& calls, const WriteRecord
 }
 
 // Returns the roots at the first write that is wrong or missing.
-Roots RootsOfDeparture(const History& history, const Differences& differences,
-                       const History& reference, SnapshotStore& snapshots) {
+Roots RootsOfDeparture(const RunRecord& run, const Differences& differences,
+                       const RunRecord& reference, SnapshotStore& snapshots) {
   if (differences.empty()) return {};
   const int64_t step = differences[0].step;
-  const Course failing = CourseOf(history, step, snapshots);
+  const Course failing = CourseOf(run, step, snapshots);
   const Course usual = CourseOf(reference, step, snapshots);
   const Departures departures = DeparturesOf(differences, failing, usual);
   const auto& [earliest, lead] = *departures.begin();
   const auto later = departures.upper_bound(earliest);
   const auto calls_of = [&](const Difference& one) {
-    return CallsOf(HarmfulWriteOf(one, history, reference, snapshots));
+    return CallsOf(HarmfulWriteOf(one, run, reference, snapshots));
   };
   Roots roots;
   for (auto at = departures.begin(); at != later; ++at) {
@@ -347,11 +350,11 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
     const std::string calls = calls_of(one);
     Root root = RootAt(earliest, one, calls);
     if (OmitsFirstReaction(earliest, usual)) {
-      root.fault = WayOfDropping(history);
-      LinkWithPlainRestart(history, root, roots);
+      root.fault = WayOfDropping(run);
+      LinkWithPlainRestart(run, root, roots);
     }
     if (OracleOf(one) == OracleKind::kRecovery) {
-      root.fault = KindOfFailure(history);
+      root.fault = KindOfFailure(run);
       root.check = one.kind;
       root.path = FamilyOfEntry(root.path);
     }
@@ -373,15 +376,13 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
 }
 
 // Returns the write after which an invariant first fails, if the controller has made it.
-std::optional<HarmfulWrite> ViolatingWriteOf(const std::string& invariant, const History& history) {
+std::optional<HarmfulWrite> ViolatingWriteOf(const std::string& invariant, const RunRecord& run) {
   const auto is_same = [&](const auto& violation) { return violation.invariant() == invariant; };
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      if (absl::c_none_of(write.violations(), is_same)) continue;
-      if (write.by() != WriteRecord::CONTROLLER) return std::nullopt;
-      return HarmfulWrite{&segment, i, /*is_omitted=*/false};
-    }
+  for (size_t i = 0; i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
+    if (absl::c_none_of(write.violations(), is_same)) continue;
+    if (write.by() != WriteRecord::CONTROLLER) return std::nullopt;
+    return HarmfulWrite{&run, i, /*is_omitted=*/false};
   }
   return std::nullopt;
 }
@@ -396,7 +397,7 @@ bool HasUnusualValue(const Snapshot& state, const Difference& one, const Course&
 
 }  // namespace
 
-Roots RootsOf(const History& history, const Differences& differences, const History& reference,
+Roots RootsOf(const RunRecord& run, const Differences& differences, const RunRecord& reference,
               SnapshotStore& snapshots) {
   const auto is_failed_verification = [](const Difference& one) {
     return one.kind == kVerify && one.severity == Severity::kError;
@@ -410,16 +411,15 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
     roots.insert({.subject = {Subject::Type::kCluster},
                   .check = kVerify,
                   .value = WordsOf(verification->found),
-                  .fault = history.back().request.fault.action()});
+                  .fault = FaultOfLastProcess(run.request).action()});
     // The damage itself connects the faults, if the external state shows it.
     std::erase_if(others, [](const Difference& one) { return one.object != ExternalState(); });
   }
-  const bool loses_success =
-      !fails_verification && HasError(others) && LosesSuccess(history, others);
-  for (Root root : RootsOfDeparture(history, others, reference, snapshots)) {
+  const bool loses_success = !fails_verification && HasError(others) && LosesSuccess(run, others);
+  for (Root root : RootsOfDeparture(run, others, reference, snapshots)) {
     if (!fails_verification && !root.is_link()) {
       Root with_harm = root;
-      with_harm.harm = HarmKeyOf(differences[LeadOf(history, differences).index]);
+      with_harm.harm = HarmKeyOf(differences[LeadOf(run, differences).index]);
       with_harm.loses_success = loses_success;
       roots.insert(with_harm);
     }
@@ -444,30 +444,28 @@ Roots WithGraverEffects(const Root& root, const Difference& lead) {
   return roots;
 }
 
-std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
-                                           const History& reference, SnapshotStore& snapshots) {
-  if (difference.kind == kInvariant) return ViolatingWriteOf(difference.field, history);
-  if (difference.write)
-    return HarmfulWrite{&reference.at(0), *difference.write, /*is_omitted=*/false};
+std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const RunRecord& run,
+                                           const RunRecord& reference, SnapshotStore& snapshots) {
+  if (difference.kind == kInvariant) return ViolatingWriteOf(difference.field, run);
+  if (difference.write) return HarmfulWrite{&reference, *difference.write, /*is_omitted=*/false};
   const OracleKind oracle = OracleOf(difference);
   if (oracle != OracleKind::kState && oracle != OracleKind::kEffects) return std::nullopt;
   const Course usual = CourseOf(reference, difference.step, snapshots);
   const bool is_omitted =
-      DepartureOf(difference, CourseOf(history, difference.step, snapshots), usual).is_omitted();
+      DepartureOf(difference, CourseOf(run, difference.step, snapshots), usual).is_omitted();
   std::optional<HarmfulWrite> last;
-  for (const Segment& segment : is_omitted ? reference : history) {
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      if (write.step() > difference.step || !write.changed() || write.snapshot().empty()) continue;
-      if (write.by() != WriteRecord::CONTROLLER || !Affects(segment, i, difference, snapshots))
-        continue;
-      // A write that builds on a wrong value, as by appending to a list, is not to blame for it.
-      const bool inherits_harm =
-          last && !is_omitted &&
-          HasUnusualValue(snapshots.Get(StateBefore(segment, i)), difference, usual) &&
-          HasUnusualValue(snapshots.Get(write.snapshot()), difference, usual);
-      if (!inherits_harm) last = {&segment, i, is_omitted};
-    }
+  const RunRecord& holder = is_omitted ? reference : run;
+  for (size_t i = 0; i < holder.writes.size(); ++i) {
+    const WriteRecord& write = holder.writes[i];
+    if (write.step() > difference.step || !write.changed() || write.snapshot().empty()) continue;
+    if (write.by() != WriteRecord::CONTROLLER || !Affects(holder, i, difference, snapshots))
+      continue;
+    // A write that builds on a wrong value, as by appending to a list, is not to blame for it.
+    const bool inherits_harm =
+        last && !is_omitted &&
+        HasUnusualValue(snapshots.Get(StateBefore(holder, i)), difference, usual) &&
+        HasUnusualValue(snapshots.Get(write.snapshot()), difference, usual);
+    if (!inherits_harm) last = {&holder, i, is_omitted};
   }
   return last;
 }

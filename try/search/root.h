@@ -20,7 +20,7 @@ namespace try_ {
 struct Root {
   enum class Type : uint8_t {
     kWrong,    // The first wrong write or event is about `subject`.
-    kOmitted,  // The first write that the history lacks is.
+    kOmitted,  // The first write that the run lacks is.
     // These only connect histories, each of which also has one of the types above.
     kDamagedAtWrite,  // A fault at `write` damages `subject`.
     kNeverRepeated,   // A failed `write` leaves its own object missing or extra.
@@ -49,9 +49,8 @@ struct Root {
 };
 using Roots = std::set<Root>;
 
-// Returns at least one root, unless there is no difference. `differences` are those of a Verdict,
-// and `reference` is the reference run as a history.
-Roots RootsOf(const History& history, const Differences& differences, const History& reference,
+// Returns at least one root, unless there is no difference. `differences` are those of a Verdict.
+Roots RootsOf(const RunRecord& run, const Differences& differences, const RunRecord& reference,
               SnapshotStore& snapshots);
 
 // Returns `root`, and its forms for graver harm to the kind and field of its leading difference.
@@ -59,17 +58,17 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
 Roots WithGraverEffects(const Root& root, const Difference& lead);
 
 struct HarmfulWrite {
-  const Segment* segment;  // Of the history, or of the reference run if `is_omitted`.
+  const RunRecord* run;  // The failing run, or the reference run if `is_omitted`.
   size_t index;
   bool is_omitted;
 
-  const WriteRecord& record() const { return segment->record->writes[index]; }
+  const WriteRecord& record() const { return run->writes[index]; }
 };
 
-// Returns the controller's write that has caused a difference of `history`, or the write of
+// Returns the controller's write that has caused a difference of `run`, or the write of
 // `reference` whose absence has. There is none for a crash loop, or for a Pod of a Deployment.
-std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
-                                           const History& reference, SnapshotStore& snapshots);
+std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const RunRecord& run,
+                                           const RunRecord& reference, SnapshotStore& snapshots);
 
 // Returns a name such as "job-1f0c2a9b": the subject's kind and a digest of all members.
 std::string IdOf(const Root& root);

@@ -1,8 +1,10 @@
 #include "try/search/schedule.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "try/config/campaign.h"
 #include "try/search/planner.h"
 #include "try/state/targets.h"
@@ -12,63 +14,70 @@ namespace try_ {
 namespace {
 
 // Returns the value of schedule::Run::known_names.
-Texts KnownNamesOf(const schedule::Run& run, const History& history, SnapshotStore& snapshots) {
+Texts KnownNamesOf(const RunRecord& run, SnapshotStore& snapshots) {
   Texts kinds, names;
-  for (const Fault& fault : {run.fault(), run.crash()}) {
+  for (const Fault& fault : run.request.faults) {
     const WriteTarget& target = fault.trigger().write();
     if (absl::StrContains(target.name(), '*')) kinds.insert(target.kind());
   }
-  for (const Segment& segment : history) {
-    for (const WriteRecord& write : segment.record->writes) {
-      if (kinds.contains(write.kind())) names.insert(TargetOf(write, snapshots).name());
-    }
+  for (const WriteRecord& write : run.writes) {
+    if (kinds.contains(write.kind())) names.insert(TargetOf(write, snapshots).name());
   }
   return names;
+}
+
+// Returns what the faults before the one with this index lack for it, or "".
+std::string MissingContextOf(const schedule::Run& run, int index) {
+  const Fault& fault = run.faults(index);
+  const Fault& previous = index > 0 ? run.faults(index - 1) : Fault::default_instance();
+  const Trigger::Moment moment = fault.trigger().moment();
+  const auto earlier = run.faults() | std::views::take(index);
+  if (moment == Trigger::AT_RESTART && !ActionOf(previous).stops_controller)
+    return "a crash, a shutdown or an upgrade before AT_RESTART";
+  if (moment == Trigger::WHILE_HELD_UP &&
+      (fault.action() != kEarlyStep.name || ActionOf(previous).with_step == nullptr))
+    return "an early step after a fault that holds up the controller, for WHILE_HELD_UP";
+  const bool is_crash_point = moment == Trigger::AFTER_WRITE || moment == Trigger::WHILE_IDLE;
+  if (ActionOf(fault).stops_controller && !is_crash_point)
+    return absl::StrCat("the moment AFTER_WRITE or WHILE_IDLE for ", fault.action());
+  if (fault.action() == kUpgrade.name && !run.old_version()) return "old_version for an upgrade";
+  const auto fails_cluster = [](const Fault& one) { return ActionOf(one).fails_cluster; };
+  if (fails_cluster(fault) && std::ranges::any_of(earlier, fails_cluster))
+    return "at most one fault of the cluster";
+  return "";
 }
 
 }  // namespace
 
 Fault AsScheduled(Fault fault) {
-  fault.clear_snapshot();
+  fault.clear_stale_writes();
   fault.clear_step_labels();
-  if (fault.has_background()) *fault.mutable_background() = AsScheduled(fault.background());
   if (fault.trigger().has_write()) fault.mutable_trigger()->mutable_write()->clear_changes();
   return fault;
 }
 
-schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots) {
-  schedule::Schedule schedule;
-  for (const Segment& segment : history) {
-    schedule::Run& run = *schedule.add_runs();
-    run.set_old_version(segment.request.old_version);
-    if (segment.request.has_fault()) *run.mutable_fault() = AsScheduled(segment.request.fault);
-    if (segment.crashed)
-      *run.mutable_crash() = AsScheduled(CrashOf(segment, TargetsOf(*segment.record, snapshots)));
-    for (const std::string& name : KnownNamesOf(run, history, snapshots)) run.add_known_names(name);
-  }
-  return schedule;
+schedule::Run ScheduleOf(const RunRecord& run, SnapshotStore& snapshots) {
+  schedule::Run saved;
+  saved.set_old_version(run.request.old_version);
+  saved.set_walk(run.request.walk);
+  for (const Fault& fault : run.request.faults) (*saved.add_faults() = fault).clear_step_labels();
+  for (const std::string& name : KnownNamesOf(run, snapshots)) saved.add_known_names(name);
+  return saved;
 }
 
-schedule::Trigger TriggerOf(const schedule::Schedule& runs, const config::Campaign& campaign) {
+schedule::Trigger TriggerOf(const schedule::Run& run, const config::Campaign& campaign) {
   schedule::Trigger trigger;
   trigger.set_workload(campaign.name());
   const std::vector<std::string> steps = config::StepNamesOf(campaign);
   trigger.mutable_steps()->Assign(steps.begin() + 1, steps.end());
-  trigger.set_harm(runs.harm());
-  *trigger.mutable_runs() = runs.runs();
-  for (schedule::Run& run : *trigger.mutable_runs()) run.clear_recording();
+  *trigger.mutable_run() = run;
+  for (Fault& fault : *trigger.mutable_run()->mutable_faults()) fault = AsScheduled(fault);
   return trigger;
 }
 
-absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {
-  const Fault& fault = run.fault();
-  const auto is_injected = [](const std::string& name) {
-    return FindAction(name) != nullptr && name != kCrash.name;
-  };
-  const std::string& during = fault.trigger().during();
-  const bool has_known_actions =
-      is_injected(fault.action()) && (during.empty() || is_injected(during));
-  if (run.has_fault() && !has_known_actions)
+absl::Status CheckScheduledFault(const schedule::Run& run, int index, size_t steps) {
+  const Fault& fault = run.faults(index);
+  if (FindAction(fault.action()) == nullptr)
     return absl::InvalidArgumentError("expected an action that the sandbox injects");
   if (const std::string part = MissingPartOf(fault); !part.empty())
     return absl::InvalidArgumentError(absl::StrCat("expected the ", part, " for ", fault.action()));
@@ -76,32 +85,13 @@ absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {
   if (!has_known_steps)
     return absl::InvalidArgumentError(
         absl::StrCat("expected steps of the workload, which has ", steps));
-  if (fault.has_background()) {
-    schedule::Run alone;
-    *alone.mutable_fault() = fault.background();
-    if (absl::Status status = CheckScheduledRun(alone, steps); !status.ok()) return status;
-    const bool is_cluster_fault =
-        ActionOf(alone.fault()).fails_cluster && !alone.fault().trigger().has_write();
-    if (!is_cluster_fault || !ActionOf(fault).fails_write)
-      return absl::InvalidArgumentError(
-          "expected a fault of the cluster as the background of a failed write");
-  }
-  const Trigger::Moment moment = run.crash().trigger().moment();
-  const bool is_crash_point =
-      moment == Trigger::AFTER_WRITE || moment == Trigger::AFTER_CONVERGENCE;
-  if (run.has_crash() && (run.crash().action() != kCrash.name || !is_crash_point))
-    return absl::InvalidArgumentError(
-        "expected the action \"crash\" at AFTER_WRITE or AFTER_CONVERGENCE");
-  return absl::OkStatus();
+  const std::string missing = MissingContextOf(run, index);
+  return missing.empty() ? absl::OkStatus() : absl::InvalidArgumentError("expected " + missing);
 }
 
-Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload) {
-  STOPGAP_CHECK(CheckScheduledRun(run, workload.size()).ok(), "the run is invalid");
-  Fault fault = AsScheduled(run.fault());  // A file must not choose the path of a snapshot.
-  fault.set_step_labels(StepLabelsOf(fault, workload));
-  if (fault.has_background())
-    fault.mutable_background()->set_step_labels(StepLabelsOf(fault.background(), workload));
-  return fault;
+Faults WithStepLabels(Faults faults, const std::vector<std::string>& workload) {
+  for (Fault& fault : faults) fault.set_step_labels(StepLabelsOf(fault, workload));
+  return faults;
 }
 
 }  // namespace try_

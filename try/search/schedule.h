@@ -1,4 +1,4 @@
-// Converts between the faults and crash points of a history and those of a schedule
+// Converts between the faults of a run and those of a schedule
 // (schedule.proto).
 
 #ifndef TRY_SEARCH_SCHEDULE_H_
@@ -20,19 +20,18 @@ inline constexpr char kRedactedSecret[] = "<redacted>";
 // Returns the fault without the fields that depend on one execution or that only describe it.
 Fault AsScheduled(Fault fault);
 
-// Returns a schedule with only the runs of `history`, without their recordings.
-schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots);
+// Returns the run as a schedule has it.
+schedule::Run ScheduleOf(const RunRecord& run, SnapshotStore& snapshots);
 
-// Returns `runs`, which are those of a history of `campaign`, as a trigger.
-schedule::Trigger TriggerOf(const schedule::Schedule& runs, const config::Campaign& campaign);
+// Returns `run`, which belongs to `campaign`, as a trigger.
+schedule::Trigger TriggerOf(const schedule::Run& run, const config::Campaign& campaign);
 
-// Checks a run from a file, whose campaign has `steps` workload steps. Errors: InvalidArgument,
-// "expected ...".
-absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps);
+// Checks the fault with this index of a run from a file, whose campaign has `steps` workload steps.
+// Errors: InvalidArgument, "expected ...".
+absl::Status CheckScheduledFault(const schedule::Run& run, int index, size_t steps);
 
-// Returns the fault of a valid run, without the snapshot of a stale state. `workload` has a label
-// for each step.
-Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload);
+// Returns valid faults with the descriptions of their steps. `workload` has a label for each step.
+Faults WithStepLabels(Faults faults, const std::vector<std::string>& workload);
 
 }  // namespace try_
 

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "try/search/walk.h"
 
 namespace try_ {
 namespace {
@@ -17,7 +18,7 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
   const protocol::Observations& observed = reference.observations;
   if (observed.real_images().empty()) return {};
   std::vector<std::string> limits = {
-      "killing an init container or a Job's container; a crash at a command that its Pod has "
+      "killing an init container of a long-running Pod; a crash at a command that its Pod has "
       "already received in that step: not supported",
       "power loss, partitions other than a lost node, resource limits, file owners, and a Pod's "
       "readOnlyRootFilesystem, runAsNonRoot, shareProcessNamespace and activeDeadlineSeconds: "
@@ -34,13 +35,13 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
 }
 
 // `selected` has the runs of `plan` that are executed.
-void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected,
+void ExplainUnplanned(const Plan& plan, const std::vector<RunRequest>& selected,
                       const Reference& reference, Session& session, Selection& selection) {
   const Planner& planner = plan.planner();
   std::vector<std::string> reasons;  // In the order of their first kind.
   std::map<std::string, std::vector<std::string>> kinds;
   for (const FaultAction* action : kFaultActions) {
-    const auto has_action = [&](const PlannedRun& run) { return &ActionOf(run) == action; };
+    const auto has_action = [&](const RunRequest& run) { return &ActionOf(run) == action; };
     if (absl::c_any_of(selected, has_action)) continue;
     const std::string reason = absl::c_any_of(plan.first(), has_action)
                                    ? "beyond --max-runs"
@@ -57,29 +58,27 @@ void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected,
   }
   if (const auto omissions = planner.Omissions(*reference.run); !omissions.empty())
     selection.unplanned.push_back(absl::StrJoin(omissions, "; ") + ": only with --thorough");
-  if (absl::c_any_of(selected, [](const PlannedRun& run) { return ActionOf(run).lasts; }))
-    selection.unplanned.emplace_back(
-        "a crash during a fault of the cluster that lasts for minutes: not supported");
   if (reference.run->horizon_ms > 0) {
     selection.unplanned.push_back(
         absl::StrCat("timers beyond ", Approximately(reference.run->horizon_ms),
                      " in a cluster that looks finished: only with --horizon"));
   }
-  if (planner.options().has_images && planner.options().thorough)
-    selection.unplanned.emplace_back("more than two crashes, and long downtime: not with `images`");
-  const bool has_running_stub =
+  const bool has_programs =
+      planner.options().has_images ||
       absl::c_any_of(reference.run->writes, [&](const WriteRecord& write) {
         return write.changed() && session.snapshots().Get(write.snapshot()).has_hidden_state;
       });
-  if (!planner.options().has_images && planner.options().thorough && has_running_stub)
+  if (planner.options().thorough && has_programs)
     selection.unplanned.emplace_back(
-        "more than two crashes: not while `pod-stub` runs, or with files in the controller's "
-        "claims, or with a `dependency` that has no dump");
+        "more than two crashes while programs run in Pods, or with "
+        "state that has no dump: only with --swarm");
+  if (planner.options().has_images && planner.options().thorough)
+    selection.unplanned.emplace_back("long downtime: not with `images`");
   for (std::string& limit : LimitsOfContainers(*reference.run, session.campaign()))
     selection.unplanned.push_back(std::move(limit));
   for (const std::string& image : reference.run->observations.unused_images())
     selection.unplanned.push_back(absl::StrCat("the image ", image, ": no container names it"));
-  if (reference.old_version == nullptr)
+  if (!session.campaign().has_upgrade_from())
     selection.unplanned.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
@@ -120,7 +119,7 @@ Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& r
                      Session& session) {
   Selection selection = {
       .rated = plan.rated(), .order = order.indexes, .is_limited = order.is_limited};
-  std::vector<PlannedRun> runs;
+  std::vector<RunRequest> runs;
   for (const size_t i : order.indexes) runs.push_back(plan.first().at(i));
   if (reference.permits_faults) ExplainUnplanned(plan, runs, reference, session, selection);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
@@ -150,11 +149,28 @@ Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& r
   return selection;
 }
 
+Selection SelectWalks(uint32_t count, size_t workload, size_t workloads, Session& session) {
+  Selection selection = {.all_walks = count};
+  const ShardOptions& shard = session.options().shard;
+  for (uint32_t walk = workload + 1; walk <= count; walk += workloads) {
+    selection.planned.push_back(absl::StrCat("walk ", walk));
+    if ((walk - 1) / workloads % shard.count + 1 != shard.number) continue;
+    selection.taken.push_back(selection.planned.back());
+    selection.walks.push_back(walk);
+  }
+  PlanSummary& summary = selection.summary;
+  summary.runs = selection.walks.size() * kUsualRunsOfWalk;
+  summary.estimate_ms = session.pool().EstimateMs(summary.runs);
+  summary.judging_ms = session.pool().EstimateMs(session.campaign().judging_runs_max());
+  summary.kinds = absl::StrCat("random walks (", selection.walks.size(), ")");
+  return selection;
+}
+
 size_t ExtraRunsForLongFaults(const std::deque<QueuedRun>& runs, const RunRecord& reference) {
   if (reference.observations.real_images().empty()) return 0;
   int64_t ms = 0;
   for (const QueuedRun& one : runs) {
-    const Fault* fault = ClusterFaultIn(one.run.request.fault);
+    const Fault* fault = ClusterFaultIn(one.run);
     if (fault != nullptr && ActionOf(*fault).lasts) ms += int64_t{2'000} * fault->seconds();
   }
   return ms / std::max<int64_t>(reference.ms, 1);

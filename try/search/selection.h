@@ -32,7 +32,7 @@ inline constexpr size_t kPullRequestRuns = 60;
 std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_shorten);
 
 struct QueuedRun {
-  PlannedRun run;
+  RunRequest run;
   std::vector<uint32_t> position;  // As in RunResult.
 };
 
@@ -44,6 +44,8 @@ struct Selection {
   std::deque<QueuedRun> runs = {};        // Those of this shard.
   std::vector<std::string> taken = {};    // Their descriptions.
   PlanSummary summary = {};
+  std::vector<uint32_t> walks = {};  // The numbers of this shard's random walks.
+  uint32_t all_walks = 0;            // Of all shards and workloads.
   // The faults that no shard injects, each as "KIND, KIND: REASON", and the names of those kinds.
   std::vector<std::string> unplanned = {};
   std::vector<std::string> unplanned_kinds = {};
@@ -60,6 +62,10 @@ RunOrder OrderAlone(const Plan& plan, std::optional<size_t> runs_max = std::null
 // Deals the runs out to the shards.
 Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& reference,
                      Session& session);
+
+// Deals out the random walks with the numbers from 1 to `count`. The workloads take turns, and this
+// is the one with the index `workload`.
+Selection SelectWalks(uint32_t count, size_t workload, size_t workloads, Session& session);
 
 // The clock cannot jump over the timers of real containers. Returns the time that the faults of the
 // cluster among `runs` and their back-offs last, in lengths of the reference run.

@@ -12,8 +12,8 @@
 namespace try_ {
 
 void QuotedRuns::Add(const RunResult& result) {
-  last = result.history;
-  if (!result.differences.empty()) differing.insert(differing.end(), last.begin(), last.end());
+  last = result.run;
+  if (!result.differences.empty()) differing.push_back(last);
 }
 
 Session::Session(SearchOptions options)
@@ -46,6 +46,10 @@ absl::Status Session::Open() {
                                                      " needs `check` or `field` in its match"));
     }
   }
+  const auto upgrades = std::ranges::count_if(campaign().steps(), &config::Step::has_upgrade);
+  if (upgrades > 0 && !campaign().has_upgrade_from())
+    return absl::InvalidArgumentError("a step with `upgrade` needs `upgrade-from`");
+  if (upgrades > 1) return absl::InvalidArgumentError("only one step can have `upgrade`");
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   return absl::OkStatus();
 }
@@ -60,17 +64,13 @@ std::string InstallationOf(config::Campaign campaign) {
   return campaign.ShortDebugString();
 }
 
-RunRequest RunWithoutFaults(const Session& session) {
-  return {.snapshot = session.opened().snapshot()};
-}
-
 PlannerOptions PlannerOptionsOf(const Session& session) {
   PlannerOptions plan = {
-      .start = session.opened().snapshot(),
       .thorough = session.campaign().thorough(),
       .faults = {session.campaign().faults().begin(), session.campaign().faults().end()},
       .can_run_twice = session.opened().isolated(),
-      .upgrade = session.campaign().has_upgrade_from(),
+      .upgrade =
+          session.campaign().has_upgrade_from() && !config::HasUpgradeStep(session.campaign()),
       .has_images = !session.campaign().images().empty(),
       .has_virtual_clock = session.opened().virtual_clock()};
   for (const config::Step& step : config::ChangesOf(session.campaign())) {

@@ -24,7 +24,7 @@ struct ShardOptions {
   uint32_t count = 1;
 };
 
-// A history of an earlier finding, to be executed again.
+// A run of an earlier finding, to be executed again.
 struct SavedTrigger {
   schedule::Trigger trigger;
   reports::TriggerReport report = {};    // It is executed only if the outcome is `undecided`.
@@ -75,8 +75,8 @@ struct Activity {
 // The runs from which the output may quote, and whose Secrets it must therefore hide.
 struct QuotedRuns {
   const RunRecord* reference = nullptr;
-  std::vector<Segment> differing = {};
-  History last = {};
+  std::vector<const RunRecord*> differing = {};
+  const RunRecord* last = nullptr;
 
   void Add(const RunResult& result);
 };
@@ -118,7 +118,6 @@ class Session {
 // Identifies all settings other than the name and the steps.
 std::string InstallationOf(config::Campaign campaign);
 
-RunRequest RunWithoutFaults(const Session& session);
 PlannerOptions PlannerOptionsOf(const Session& session);
 
 // Rounds a duration up to seconds, or a long one to minutes: "7m".

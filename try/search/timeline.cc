@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "try/faults/lists.h"
 #include "try/state/targets.h"
 #include "try/state/text.h"
 
@@ -84,15 +85,15 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
   return absl::StrJoin(listed, ", ");
 }
 
-// Appends the steps of one run, up to its crash point.
+// Appends the steps of a run.
 class RunSteps {
  public:
-  RunSteps(size_t index, std::vector<HistoryStep>& steps) : index_(index), steps_(steps) {}
+  explicit RunSteps(std::vector<HistoryStep>& steps) : steps_(steps) {}
 
-  void AddStart(const std::string& snapshot) {
-    const bool is_first = index_ == 0;
+  void AddStart(const protocol::Start& start) {
+    const bool is_first = process_++ == 0;
     Add({is_first ? Type::kStart : Type::kRestart}, "controller", is_first ? "starts" : "restarts",
-        snapshot, /*log_lines=*/0);
+        start.snapshot(), start.log_lines());
   }
 
   void AddConvergence(const protocol::Converged& point) {
@@ -153,93 +154,109 @@ class RunSteps {
            const std::string& snapshot, size_t log_lines) {
     others_.clear();
     steps_.push_back({.key = key,
-                      .segment = index_,
+                      .process = process_,
                       .actor = actor,
                       .label = label,
                       .snapshot = snapshot.empty() ? steps_.back().snapshot : snapshot,
                       .log_lines = log_lines});
   }
 
-  const size_t index_;
+  size_t process_ = 0;
   std::vector<HistoryStep>& steps_;
   std::vector<WriteTarget> others_;  // The last step's writes, unless they are the controller's.
 };
 
-void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
-            std::vector<HistoryStep>& steps) {
-  const Segment& segment = history[index];
-  const RunRecord& record = *segment.record;
-  RunSteps run(index, steps);
-  run.AddStart(segment.request.snapshot);
-  const protocol::Observations& observed = record.observations;
-  const size_t writes_before_fault =
-      observed.has_impact() ? observed.impact().writes() : observed.writes_before_fault();
-  size_t start = steps.size() - 1;  // Of a fault that has no write.
-  std::optional<size_t> faulted;    // The step of the first write with a fault.
-  for (size_t at = 0, points = 0; at <= segment.writes; ++at) {
-    for (; points < segment.converged && record.converged[points].writes() <= at; ++points)
-      run.AddConvergence(record.converged[points]);
-    if (at == writes_before_fault) start = steps.size() - 1;
-    if (at == segment.writes) continue;
-    const WriteRecord& write = record.writes[at];
-    if (write.periodic() && !IsPoll(write)) continue;
-    if (IsControllers(write)) {
-      run.AddOwnWrite(write, TargetOf(write, snapshots), LabelWithChanges(segment, at, snapshots));
-    } else if (write.faulted()) {
-      run.AddInjectedWrite(write, TargetOf(write, snapshots));
-    } else {
-      run.AddOtherWrite(write, TargetOf(write, snapshots));
+// The indexes of the steps at which the events of a run appear.
+struct StepIndexes {
+  std::vector<size_t> of_write, of_start;
+  std::vector<size_t> before_write;  // The last step before each write, and then that of the run.
+};
+
+// Returns the index of the step that shows the fault with this index.
+size_t StepOfFault(size_t fault, const RunRecord& run, const StepIndexes& indexes) {
+  const protocol::Injection& injection = run.injections[fault];
+  if (!injection.has_position()) return indexes.before_write.back();
+  if (IsCrash(run.request.faults[fault])) {
+    for (size_t at = 1; at < run.starts.size(); ++at) {
+      if (IsUpTo(injection.position(), run.starts[at].position())) return indexes.of_start[at] - 1;
     }
-    if (write.faulted() && !faulted) faulted = steps.size() - 1;
   }
-  if (!segment.crashed) run.AddEnd(record);
-  if (!segment.fault_text.empty())
-    steps[faulted.value_or(start)].faults.push_back(segment.fault_text);
-  if (!segment.crash_text.empty()) steps.back().faults.push_back(segment.crash_text);
+  if (const std::vector<size_t> hit = WritesHitBy(fault, run); !hit.empty())
+    return indexes.of_write[hit[0]];
+  const size_t last = fault + (IsHolder(run.request.faults, fault) ? 1 : 0);
+  const bool has_impact =
+      ActionOf(run.request.faults[fault]).fails_cluster && run.observations.has_impact();
+  const size_t writes =
+      has_impact ? run.observations.impact().writes() : run.injections[last].writes_before_effect();
+  return indexes
+      .before_write[std::clamp<size_t>(writes, injection.position().writes(), run.writes.size())];
 }
 
 }  // namespace
 
-std::string LabelWithChanges(const Segment& segment, size_t index, SnapshotStore& snapshots) {
-  const std::string label = LabelInTimeline(TargetOf(segment.record->writes[index], snapshots));
-  const std::string changes = ChangesBy(segment, index, snapshots);
+std::string LabelWithChanges(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const std::string label = LabelInTimeline(TargetOf(run.writes[index], snapshots));
+  const std::string changes = ChangesBy(run, index, snapshots);
   return changes.empty() ? label : absl::StrCat(label, " [", changes, "]");
 }
 
-std::string FirstNewError(const History& history, const RunRecord& reference) {
-  for (const Segment& segment : history) {
-    if (segment.crashed) continue;  // Its observations go beyond the crash.
-    const protocol::Observations& observed = segment.record->observations;
-    if (reference.observations.panics().empty() && !observed.panics().empty())
-      return observed.panics(0);
-    const protocol::LoggedError* first = nullptr;
-    for (const protocol::LoggedError& error : observed.logged_errors()) {
-      const bool is_new =
-          absl::c_none_of(reference.observations.logged_errors(),
-                          [&](const auto& usual) { return usual.pattern() == error.pattern(); });
-      if (is_new && (first == nullptr || error.number() < first->number())) first = &error;
-    }
-    if (first == nullptr) continue;
-    // The rest of a structured line would crowd out the error itself.
-    return first->first().cause().empty() ? first->first().text() : first->first().cause();
+std::string FirstNewError(const RunRecord& run, const RunRecord& reference) {
+  const protocol::Observations& observed = run.observations;
+  if (reference.observations.panics().empty() && !observed.panics().empty())
+    return observed.panics(0);
+  const protocol::LoggedError* first = nullptr;
+  for (const protocol::LoggedError& error : observed.logged_errors()) {
+    const bool is_new =
+        absl::c_none_of(reference.observations.logged_errors(),
+                        [&](const auto& usual) { return usual.pattern() == error.pattern(); });
+    if (is_new && (first == nullptr || error.number() < first->number())) first = &error;
   }
-  return "";
+  if (first == nullptr) return "";
+  // The rest of a structured line would crowd out the error itself.
+  return first->first().cause().empty() ? first->first().text() : first->first().cause();
 }
 
-std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots) {
+std::vector<HistoryStep> StepsOf(const RunRecord& run, SnapshotStore& snapshots) {
   std::vector<HistoryStep> steps;
-  for (size_t index = 0; index < history.size(); ++index) AddRun(history, index, snapshots, steps);
+  RunSteps adder(steps);
+  StepIndexes indexes;
+  const auto on_start = [&](const protocol::Start& start) {
+    indexes.of_start.push_back(steps.size());
+    adder.AddStart(start);
+  };
+  const auto on_point = [&](const protocol::Converged& point) { adder.AddConvergence(point); };
+  const auto on_write = [&](size_t at) {
+    const WriteRecord& write = run.writes[at];
+    indexes.before_write.push_back(steps.size() - 1);
+    if (!write.periodic() || IsPoll(write)) {
+      const WriteTarget target = TargetOf(write, snapshots);
+      if (IsControllers(write)) {
+        adder.AddOwnWrite(write, target, LabelWithChanges(run, at, snapshots));
+      } else if (write.faulted()) {
+        adder.AddInjectedWrite(write, target);
+      } else {
+        adder.AddOtherWrite(write, target);
+      }
+    }
+    indexes.of_write.push_back(steps.size() - 1);
+  };
+  Visit(run, EndOf(run), {on_start, on_point, on_write});
+  indexes.before_write.push_back(steps.size() - 1);
+  adder.AddEnd(run);
+  if (run.request.old_version) steps[0].faults.emplace_back(kOldVersionRuns);
+  for (const auto& [index, clause] : ClausesOf(run.request.faults))
+    steps[StepOfFault(index, run, indexes)].faults.push_back(clause.Text());
   return steps;
 }
 
 engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
   engine::Timeline timeline;
-  for (const HistoryStep& step : StepsOf(result.history, snapshots)) {
+  for (const HistoryStep& step : StepsOf(*result.run, snapshots)) {
     TimelineStep& added = *timeline.add_steps();
     added.set_who(step.actor);
     added.mutable_faults()->Assign(step.faults.begin(), step.faults.end());
     if (step.is_own_write) {
-      added.set_about(absl::StrCat("process ", step.segment + 1));
+      added.set_about(absl::StrCat("process ", step.process));
       *added.add_events() = EventOf(step);
     } else {
       added.set_step(step.label);
@@ -256,7 +273,7 @@ engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
 }
 
 std::vector<std::string> LastOutput(const RunResult& result) {
-  const std::vector<std::string>& lines = result.history.back().record->output;
+  const std::vector<std::string>& lines = result.run->output;
   const size_t from = lines.size() - std::min(lines.size(), kOutputLinesMax);
   return {lines.begin() + static_cast<std::ptrdiff_t>(from), lines.end()};
 }

@@ -1,4 +1,4 @@
-// Converts a history of `stopgap try` into the timeline format that reports render.
+// Converts a run of `stopgap try` into the timeline format that reports render.
 
 #ifndef TRY_SEARCH_TIMELINE_H_
 #define TRY_SEARCH_TIMELINE_H_
@@ -15,7 +15,7 @@ namespace try_ {
 // A start of the controller, one of its writes, consecutive writes of another actor, a convergence
 // point, or the end of a run that did not converge. Periodic writes are not steps.
 struct HistoryStep {
-  // Equal for the steps of two histories that correspond. Occurrences are counted from each start
+  // Equal for the steps of two runs that correspond. Occurrences are counted from each start
   // of the controller, and the built-in controllers' writes are grouped by timing, so it omits
   // both.
   struct Key {
@@ -27,7 +27,7 @@ struct HistoryStep {
     friend bool operator==(const Key&, const Key&) = default;
   };
   Key key;
-  size_t segment = 0;  // Index into the history.
+  size_t process = 0;  // Counts the controller's starts, from 1.
   std::string actor;   // "controller", "user", "cluster" or "external".
   std::string label;
   std::vector<const WriteRecord*> named = {};  // The writes that `label` names, in its order.
@@ -40,18 +40,18 @@ struct HistoryStep {
 
 // Describes the write with this index and the fields that it has changed:
 // "update Task default/a (status) [Ready=True, status.job]".
-std::string LabelWithChanges(const Segment& segment, size_t index, SnapshotStore& snapshots);
+std::string LabelWithChanges(const RunRecord& run, size_t index, SnapshotStore& snapshots);
 
-// Returns a panic or else the first error line of `history` that `reference` does not have, or "".
-std::string FirstNewError(const History& history, const RunRecord& reference);
+// Returns a panic or else the first error line of `run` that `reference` does not have, or "".
+std::string FirstNewError(const RunRecord& run, const RunRecord& reference);
 
-// Returns the steps of `history`. Reports and `replay --pause-at` number them from 0.
-std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots);
+// Returns the steps of `run`. Reports and `replay --pause-at` number them from 0.
+std::vector<HistoryStep> StepsOf(const RunRecord& run, SnapshotStore& snapshots);
 
-// Returns the steps of the result's history. Its differences are attached to the last one.
+// Returns the steps of the result's run. Its differences are attached to the last one.
 engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots);
 
-// Returns up to eight final lines of the controller's output in the history's last run.
+// Returns up to eight final lines of the controller's output.
 std::vector<std::string> LastOutput(const RunResult& result);
 
 }  // namespace try_

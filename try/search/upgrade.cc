@@ -3,6 +3,8 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "try/faults/actions.h"
+#include "try/faults/lists.h"
 #include "try/oracles/trace.h"
 
 namespace try_ {
@@ -15,10 +17,12 @@ std::optional<UpgradeEffects> EffectsOfUpgrade(const RunRecord& old_version, Run
   const auto fullest = absl::c_max_element(
       old_version.converged, [&](const auto& a, const auto& b) { return size_at(a) < size_at(b); });
   if (fullest == old_version.converged.end()) return std::nullopt;
-  const RunRecord* upgrade = runner.Run({.snapshot = fullest->snapshot(), .replaces_pod = true});
-  if (upgrade == nullptr || upgrade->converged.empty()) return std::nullopt;
-  return EffectsBetween(snapshots.Get(fullest->snapshot()),
-                        snapshots.Get(upgrade->converged[0].snapshot()));
+  const RunRecord* upgrade =
+      runner.Run(With(old_version.request, {kUpgrade.At(WhileIdle(fullest->step()))}));
+  const size_t next = fullest - old_version.converged.begin() + 1;
+  if (upgrade == nullptr || upgrade->converged.size() <= next) return std::nullopt;
+  return EffectsBetween(snapshots.Get(upgrade->converged[next - 1].snapshot()),
+                        snapshots.Get(upgrade->converged[next].snapshot()));
 }
 
 UpgradeEffects EffectsBetween(const Snapshot& before, const Snapshot& after) {

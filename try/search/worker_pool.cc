@@ -40,7 +40,6 @@ int64_t NowMs() {
 RunRecord::End EndOf(protocol::Ended::Reason reason) {
   if (reason == protocol::Ended::FINISHED || reason == protocol::Ended::CUT)
     return RunRecord::End::kConverged;
-  if (reason == protocol::Ended::TERMINATED) return RunRecord::End::kTerminated;
   if (reason == protocol::Ended::EXITED) return RunRecord::End::kExited;
   return RunRecord::End::kTimeout;
 }
@@ -67,8 +66,8 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.has_silent_timers = ended.has_silent_timers();
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.known_commits = ended.known_commits();
-  record.fault_fired = ended.fault_fired();
-  record.fault_obstacle = ended.fault_obstacle();
+  record.starts.assign(ended.starts().begin(), ended.starts().end());
+  record.injections.assign(ended.injections().begin(), ended.injections().end());
   record.horizon_ms = ended.horizon_ms();
   record.restarts = ended.restarts();
 }
@@ -161,7 +160,7 @@ absl::StatusOr<protocol::Opened> WorkerPool::Open() {
 WorkerPool::Job& WorkerPool::Enqueue(const RunRequest& request, uint32_t priority) {
   const auto [at, is_new] = jobs_.try_emplace(request);
   Job& job = at->second;
-  if (is_new) job.request = request;
+  if (is_new) job = {.request = request, .position = {}, .record = EmptyRecordOf(request)};
   const bool sooner = job.position && priority < job.position->first;
   if (!is_new && !sooner) return job;
   if (job.position) queue_.erase(*job.position);
@@ -225,8 +224,7 @@ absl::StatusOr<std::string> WorkerPool::Pause(const std::string& snapshot) {
 
 absl::StatusOr<std::string> WorkerPool::StartRecording() {
   protocol::Request request;
-  *request.mutable_run() =
-      ToSandbox({.snapshot = opened_->snapshot(), .shortcuts = Shortcuts::kNone});
+  *request.mutable_run() = ToSandbox({.shortcuts = Shortcuts::kNone});
   ASSIGN_OR_RETURN(*request.mutable_run()->mutable_record_at(), StartForwarder());
   workers_[0].sandbox->Send(request);
   ASSIGN_OR_RETURN(const protocol::Paused paused, AwaitPaused(*workers_[0].sandbox));
@@ -323,14 +321,16 @@ void WorkerPool::AssignJobs() {
 
 protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   protocol::RunRequest run;
-  run.set_snapshot(request.snapshot);
   const config::Campaign& campaign = options_.open.campaign();
-  std::vector<std::string> command = config::CommandOf(campaign);
-  // `env` accepts leading assignments, and `exec` lets the program receive signals.
-  if (request.old_version) command = {"sh", "-c", "exec env " + campaign.upgrade_from()};
+  const std::vector<std::string> command = config::CommandOf(campaign);
   run.mutable_command()->Assign(command.begin(), command.end());
+  if (request.old_version || config::HasUpgradeStep(campaign)) {
+    // `env` accepts leading assignments, and `exec` lets the program receive signals.
+    for (const char* word : {"sh", "-c"}) run.add_old_command(word);
+    run.add_old_command("exec env " + campaign.upgrade_from());
+  }
   *run.mutable_environment() = options_.open.environment();
-  *run.mutable_fault() = request.fault;
+  run.mutable_faults()->Assign(request.faults.begin(), request.faults.end());
   run.set_skipped_versions(request.skipped_versions);
   run.set_skipped_seconds(request.skipped_seconds);
   run.set_extended_step(request.extended_step);
@@ -343,7 +343,6 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   }
   run.set_known_commits(known_commits_);
-  run.set_replaces_pod(request.replaces_pod);
   run.set_without_controller(request.without_controller);
   run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||
                             config::HasWholeRuns(campaign));
@@ -351,11 +350,18 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   return run;
 }
 
+// Until its end is reported, a run has one start and no fault has begun.
+RunRecord WorkerPool::EmptyRecordOf(const RunRequest& request) const {
+  RunRecord record = {.request = request, .snapshot = opened_ ? opened_->snapshot() : ""};
+  record.starts.emplace_back().set_snapshot(record.snapshot);
+  record.injections.resize(request.faults.size());
+  return record;
+}
+
 void WorkerPool::Begin(Worker& worker, Job& job) {
   worker.job = &job;
   worker.started_ms = NowMs();
-  job.record = {};
-  job.record.snapshot = job.request.snapshot;
+  job.record = EmptyRecordOf(job.request);
   job.record.was_mispredicted = job.was_mispredicted;
   protocol::Request request;
   *request.mutable_run() = ToSandbox(job.request);

@@ -130,6 +130,7 @@ class WorkerPool final : public Runner {
   void ReleaseSandboxes();
   void Grow();
   void AssignJobs();
+  RunRecord EmptyRecordOf(const RunRequest& request) const;
   void Begin(Worker& worker, Job& job);
   void Poll();
   void HandleResponses();

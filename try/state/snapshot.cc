@@ -258,7 +258,7 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   snapshot.external_digest = stored.external();
   snapshot.steps_done = stored.steps_done();
   snapshot.time_ms = stored.time_ms();
-  snapshot.has_hidden_state = stored.has_origin() && !stored.origin().is_dumped();
+  snapshot.has_hidden_state = !stored.hidden_state().empty();
   snapshot.key = KeyOfContent(snapshot, id);
   base::Hasher field_owners;
   for (const auto& [subject, object] : snapshot.objects) field_owners.Hash(object->field_owners);

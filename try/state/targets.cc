@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "try/state/positions.h"
 
 namespace try_ {
 namespace {
@@ -31,6 +32,7 @@ uint32_t CountMatches(const WriteTarget& target, absl::Span<const WriteRecord> w
 
 std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "run") return "run a client";
+  if (write.verb() == "upgrade") return "upgrade the controller";
   if (write.verb() == "change" && write.subresource() == "volume")
     return "a change to its persistent files";
   if (write.verb() == "change" && write.subresource() == "emptyDir")
@@ -124,16 +126,16 @@ bool WorksAsLeader(const RunRecord& record) {
   });
 }
 
-const std::string& StateBefore(const Segment& segment, size_t index) {
+const std::string& StateBefore(const RunRecord& run, size_t index) {
   while (index-- > 0) {
-    const std::string& snapshot = segment.record->writes[index].snapshot();
+    const std::string& snapshot = run.writes[index].snapshot();
     if (!snapshot.empty()) return snapshot;
   }
-  return segment.request.snapshot;
+  return run.initial_snapshot();
 }
 
-bool ChangesUncomparedObject(const Segment& segment, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = segment.record->writes[index];
+bool ChangesUncomparedObject(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
   const bool changes_object =
       IsOneOf(write.verb(), {"create", "update", "patch", "apply", "delete"});
   if (!changes_object || !write.changed() || write.election() || write.name().empty()) return false;
@@ -143,7 +145,7 @@ bool ChangesUncomparedObject(const Segment& segment, size_t index, SnapshotStore
              entry.second->kind == snapshots.KindOf(KindOf(write));
     });
   };
-  return !has_object(write.snapshot()) && !has_object(StateBefore(segment, index));
+  return !has_object(write.snapshot()) && !has_object(StateBefore(run, index));
 }
 
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
@@ -164,34 +166,35 @@ WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
 WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots) {
   const WriteRecord& write = record.writes.at(index);
   WriteTarget target = TargetOf(write, snapshots);
-  if (write.changed())
-    target.set_occurrence(1 + CountMatches(target, {record.writes.data(), index}));
+  if (!write.changed()) return target;
+  const size_t first = StartBefore(record, index).position().writes();
+  target.set_occurrence(1 + CountMatches(target, {record.writes.data() + first, index - first}));
   return target;
 }
 
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
-  const Segment whole = WholeRun({}, record);  // A later occurrence needs no initial snapshot.
   std::vector<WriteTarget> targets;
   std::set<std::string> labels;
   for (size_t i = 0; i < record.writes.size(); ++i) {
+    if (StartBefore(record, i).position().writes() == i) labels.clear();
     WriteTarget& target = targets.emplace_back(TargetAt(record, i, snapshots));
     const bool needs_changes = target.occurrence() > 1 && target.by() == WriteRecord::CONTROLLER &&
                                IsSignificant(record.writes[i]);
     if (!needs_changes) continue;
-    target.set_changes(ChangesBy(whole, i, snapshots));
+    target.set_changes(ChangesBy(record, i, snapshots));
     const bool is_unique = labels.insert(LabelOf(target)).second;
     if (!is_unique) target.clear_changes();
   }
   return targets;
 }
 
-std::string ChangesBy(const Segment& segment, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = segment.record->writes[index];
+std::string ChangesBy(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.writes[index];
   if (write.snapshot().empty() || !IsOneOf(write.verb(), {"update", "patch", "apply"})) return "";
   const Subject family = snapshots.SubjectOf(write);
   for (const auto& [subject, after] : snapshots.Get(write.snapshot()).objects) {
     if (after->family != family || after->name != write.name()) continue;
-    const Object* before = snapshots.Get(StateBefore(segment, index)).FindUid(after->uid);
+    const Object* before = snapshots.Get(StateBefore(run, index)).FindUid(after->uid);
     const std::string changes = before == nullptr ? "" : ChangesText(*before, *after);
     if (!changes.empty()) return changes;
   }
@@ -270,11 +273,6 @@ Texts ValuesOfStep(int64_t step, const RunRecord& run, const Snapshot& before,
     }
   }
   return values;
-}
-
-bool EndsConverged(const Segment& segment) {
-  return segment.converged > 0 &&
-         segment.record->converged[segment.converged - 1].writes() == segment.writes;
 }
 
 }  // namespace try_

@@ -39,11 +39,11 @@ std::string CallSiteOf(const WriteRecord& write);
 bool WorksAsLeader(const RunRecord& record);
 
 // Returns the ID of the snapshot before the write with this index.
-const std::string& StateBefore(const Segment& segment, size_t index);
+const std::string& StateBefore(const RunRecord& run, size_t index);
 
 // Returns whether the write with this index changes an object that snapshots omit, such as one that
 // is created periodically.
-bool ChangesUncomparedObject(const Segment& segment, size_t index, SnapshotStore& snapshots);
+bool ChangesUncomparedObject(const RunRecord& run, size_t index, SnapshotStore& snapshots);
 
 // Returns the target of a write, without its occurrence.
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
@@ -55,7 +55,7 @@ std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snaps
 
 // Returns the first fields that an update changes, such as "Ready=True, status.job". Returns "" for
 // other writes.
-std::string ChangesBy(const Segment& segment, size_t index, SnapshotStore& snapshots);
+std::string ChangesBy(const RunRecord& run, size_t index, SnapshotStore& snapshots);
 
 // Returns the type of a condition for its path or that of its status, and otherwise `path`.
 std::string FieldTitle(const std::string& path);
@@ -82,9 +82,6 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
 // state before that step.
 Texts ValuesOfStep(int64_t step, const RunRecord& run, const Snapshot& before,
                    SnapshotStore& snapshots);
-
-// Returns whether `segment` ends at a convergence point.
-bool EndsConverged(const Segment& segment);
 
 }  // namespace try_
 

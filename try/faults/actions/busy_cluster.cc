@@ -19,7 +19,7 @@ const FaultAction kBusyCluster = {
     .name = "busy-cluster",
     .family = Family::kConcurrency,
     .description = "the built-in controllers act between the controller's writes",
-    .plan = PlanBusyCluster,
+    .plan = Each<PlanBusyCluster>,
     .why_unplanned = "no write leaves work to the built-in controllers",
     .needs_thorough = true,
 };

@@ -1,11 +1,9 @@
-// The controller is killed. The sandbox injects nothing for this action: it takes a snapshot after
-// every write, so a crash is a prefix of one run, followed by a new run from that snapshot.
+// The controller is killed, and starts again at once. After an upgrade, it has the new version.
 
 #include <set>
 #include <string>
 #include <vector>
 
-#include "base/check.h"
 #include "try/faults/actions.h"
 
 namespace try_ {
@@ -20,10 +18,10 @@ std::set<std::string> ObservedKinds(const RunRecord& record) {
   return kinds;
 }
 
-// A run cannot resume in the middle of a workload step, so only the step's last write counts, even
-// if it changes nothing.
+// The controller does not run in the middle of a workload step, so only the step's last write
+// counts, even if it changes nothing.
 bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
-  if (write.out_of_focus()) return false;
+  if (write.out_of_focus() || write.verb() == "upgrade") return false;
   if (write.by() != WriteRecord::USER) return IsSignificant(write) || IsPoll(write);
   return !write.snapshot().empty() && snapshots.Get(write.snapshot()).steps_done > write.step();
 }
@@ -34,49 +32,58 @@ std::string DescribeCrash(const Fault& fault) {
                             : "the controller crashes while idle after $write";
 }
 
+FaultLists PlanCrashes(const PlanInput& input) {
+  FaultLists lists;
+  for (const Stop& stop : input.stops) {
+    if (!stop.fault) continue;
+    lists.push_back({*stop.fault});
+    // Whether the files survive is a property of the crash, such as one of the process or the node.
+    if (stop.fault->action() == kCrash.name && input.reference.has_pod_files)
+      lists.emplace_back(Faults{*stop.fault})[0].set_replaces_pod(true);
+  }
+  return lists;
+}
+
 }  // namespace
 
 const FaultAction kCrash = {
     .name = "crash",
     .family = Family::kRestarts,
     .describe = DescribeCrash,
+    .plan = PlanCrashes,
     .turns = 8,
     .stops_controller = true,
 };
 
-std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
-  const RunRecord& record = *run.record;
-  const std::vector<WriteTarget> targets = TargetsOf(record, snapshots);
-  const std::set<std::string> observed = ObservedKinds(record);
-  std::vector<Segment> crashes;
-  Segment crash = run;
-  crash.crashed = true;
-  crash.writes = crash.converged = 0;
-  while (crash.writes < run.writes || crash.converged < run.converged) {
-    const bool converges_next = crash.converged < run.converged &&
-                                record.converged[crash.converged].writes() <= crash.writes;
-    if (converges_next) {
-      const protocol::Converged& point = record.converged[crash.converged++];
-      crash.snapshot = point.snapshot();
-    } else {
-      const WriteRecord& write = record.writes.at(crash.writes++);
-      const bool hidden = write.by() == WriteRecord::CLUSTER && !record.watched.empty() &&
-                          !observed.contains(KindOf(write));
-      if (hidden || !IsCrashPoint(write, snapshots)) continue;
-      crash.snapshot = write.snapshot();
-    }
-    crash.crash_text = Describe(CrashOf(crash, targets));
-    crashes.push_back(crash);
-  }
-  return crashes;
-}
+const FaultAction kUpgrade = {
+    .name = "upgrade",
+    .family = Family::kRestarts,
+    .describe = DescribeCrash,
+    .plan = PlanCrashes,
+    .stops_controller = true,
+};
 
-Fault CrashOf(const Segment& segment, const std::vector<WriteTarget>& targets) {
-  STOPGAP_CHECK(segment.crashed, "the segment has no crash point");
-  if (EndsConverged(segment))
-    return kCrash.At(AfterConvergence(segment.record->converged[segment.converged - 1].step()));
-  STOPGAP_CHECK(segment.writes > 0, "a crash follows a write or a convergence point");
-  return kCrash.At(AfterWrite(targets[segment.writes - 1]));
+std::vector<Stop> CrashesOf(const RunRecord& run, const std::vector<WriteTarget>& targets,
+                            SnapshotStore& snapshots) {
+  const bool is_old = run.request.old_version && run.starts.back().old_version();
+  const FaultAction& action = is_old ? kUpgrade : kCrash;
+  const std::set<std::string> observed = ObservedKinds(run);
+  const Position from = AfterLastFault(run);
+  std::vector<Stop> crashes;
+  const auto on_point = [&](const protocol::Converged& point) {
+    const size_t index = &point - run.converged.data();
+    if (index >= from.converged() && point.writes() >= from.writes())
+      crashes.push_back({action.At(WhileIdle(point.step())), PositionAfterPoint(run, index)});
+  };
+  const auto on_write = [&](size_t index) {
+    const WriteRecord& write = run.writes[index];
+    const bool hidden = write.by() == WriteRecord::CLUSTER && !run.watched.empty() &&
+                        !observed.contains(KindOf(write));
+    if (index >= from.writes() && !hidden && IsCrashPoint(write, snapshots))
+      crashes.push_back({action.At(AfterWrite(targets[index])), PositionAfterWrite(run, index)});
+  };
+  Visit(run, EndOf(run), {[](const protocol::Start&) {}, on_point, on_write});
+  return crashes;
 }
 
 }  // namespace try_

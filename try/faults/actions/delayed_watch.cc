@@ -7,9 +7,8 @@
 #include "try/faults/actions.h"
 
 namespace try_ {
-namespace {
 
-Faults PlanDelayedWatches(const PlanInput& input) {
+Faults DelayedWatchesIn(const PlanInput& input) {
   std::set<std::string> changed_kinds;
   for (const WriteRecord& write : input.reference.writes) {
     if (IsSignificant(write)) changed_kinds.insert(KindOf(write));
@@ -26,13 +25,12 @@ Faults PlanDelayedWatches(const PlanInput& input) {
   return faults;
 }
 
-}  // namespace
-
 const FaultAction kDelayedWatch = {
     .name = "delayed-watch",
     .family = Family::kWatches,
     .description = "watch events for $kind are delayed by up to $duration",
-    .plan = PlanDelayedWatches,
+    .with_step = "the user applies $steps while watch events for $kind are delayed",
+    .plan = Each<DelayedWatchesIn>,
     .why_unplanned = "no watched object changes",
     .is_excluded_by_focus = true,
     .turns = 4,

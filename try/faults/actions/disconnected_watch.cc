@@ -41,7 +41,8 @@ const FaultAction kDisconnectedWatch = {
     .name = "disconnected-watch",
     .family = Family::kWatches,
     .description = "the watch on $kind is disconnected before $write and misses events",
-    .plan = PlanDisconnections,
+    .with_step = "the watches are disconnected during $steps",
+    .plan = Each<PlanDisconnections>,
     .why_unplanned = "no watched object changes twice in one step",
     .is_excluded_by_focus = true,
 };

@@ -1,6 +1,8 @@
 // The user applies the next steps of the workload without waiting for the controller: while the
-// controller is down, just after one of its writes, or while another fault holds it up.
+// controller is down, just after one of its writes or a commit of its Jobs, or while another fault
+// holds it up.
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -10,83 +12,83 @@
 namespace try_ {
 namespace {
 
-// Returns an early step that follows once `other` holds up the controller.
-Fault StepDuring(Fault other) {
-  other.mutable_trigger()->set_during(other.action());
-  other.set_action(kEarlyStep.name);
-  return other;
-}
-
-// Adds `fault` with `count` steps, if that many remain and can be early.
-void AddWithSteps(Fault fault, uint32_t count, const PlannerOptions& options, Faults& faults) {
+// Returns an early step with `count` steps, if that many remain and can be early.
+std::optional<Fault> EarlySteps(const Trigger& trigger, uint32_t count,
+                                const PlannerOptions& options) {
+  Fault fault = kEarlyStep.At(trigger);
   const auto first = static_cast<size_t>(StepOf(fault));
-  if (first + count > options.workload.size()) return;
+  if (first + count > options.workload.size()) return std::nullopt;
   const auto client = options.client_steps.lower_bound(first);
-  if (client != options.client_steps.end() && *client < first + count) return;
+  if (client != options.client_steps.end() && *client < first + count) return std::nullopt;
   fault.set_steps(count);
   fault.set_step_labels(StepLabelsOf(fault, options.workload));
-  faults.push_back(std::move(fault));
+  return fault;
+}
+
+// Adds the list of the faults `before` and such an early step, if there is one.
+void AddSteps(Faults before, const Trigger& trigger, uint32_t count, const PlanInput& input,
+              FaultLists& lists) {
+  if (std::optional<Fault> step = EarlySteps(trigger, count, input.options))
+    lists.emplace_back(std::move(before)).push_back(*std::move(step));
 }
 
 // The next step meets a controller that still remembers its work on the last step. A deletion is
 // also followed at once by the step after it, which may reuse the name.
-void AddStepsAtWrites(const PlanInput& input, Faults& faults) {
+void AddStepsAtWrites(const PlanInput& input, FaultLists& lists) {
   for (const size_t i : SampledOwnWrites(input)) {
     const WriteTarget& target = input.targets[i];
-    AddWithSteps(kEarlyStep.At(AfterWrite(target)), 1, input.options, faults);
-    AddWithSteps(StepDuring(kLostRequest.At(BeforeWrite(target))), 1, input.options, faults);
+    AddSteps({}, AfterWrite(target), 1, input, lists);
+    AddSteps({kLostRequest.At(BeforeWrite(target))}, WhileHeldUp(target.step()), 1, input, lists);
     const bool next_deletes = absl::c_any_of(input.reference.writes, [&](const WriteRecord& one) {
       return one.by() == WriteRecord::USER && one.step() == target.step() && one.verb() == "delete";
     });
-    if (next_deletes || input.options.thorough)
-      AddWithSteps(kEarlyStep.At(AfterWrite(target)), 2, input.options, faults);
+    if (next_deletes || input.options.thorough) AddSteps({}, AfterWrite(target), 2, input, lists);
   }
+  for (const size_t i : CommitsOfJobs(input))
+    AddSteps({}, AfterWrite(input.targets[i]), 1, input, lists);
 }
 
 // The controller sees the next step before the events of the last step, or misses steps entirely.
-void AddStepsAtWatches(const PlanInput& input, Faults& faults) {
+void AddStepsAtWatches(const PlanInput& input, FaultLists& lists) {
   if (input.reference.watched.empty()) return;
-  Faults delays = kDelayedWatch.plan(input);
+  Faults delays = DelayedWatchesIn(input);
   std::erase_if(delays, [](const Fault& one) { return one.seconds() != kShortDelaySeconds; });
   for (int32_t step = 0; std::cmp_less(step, input.options.workload.size()); ++step) {
-    for (Fault delay : delays) {
+    for (const Fault& delay : delays) {
       const bool has_event = absl::c_any_of(input.reference.writes, [&](const WriteRecord& one) {
         const bool is_reaction = IsSignificant(one) && one.by() != WriteRecord::USER;
         return is_reaction && one.step() == step && KindOf(one) == delay.group_kind();
       });
-      delay.mutable_trigger()->set_step(step);
-      if (has_event) AddWithSteps(StepDuring(delay), 1, input.options, faults);
+      if (has_event) AddSteps({delay}, WhileHeldUp(step), 1, input, lists);
     }
-    const Fault missed = StepDuring(kDisconnectedWatch.At(AfterConvergence(step)));
-    for (const uint32_t count : {1u, 2u}) AddWithSteps(missed, count, input.options, faults);
+    for (const uint32_t count : {1u, 2u}) {
+      AddSteps({kDisconnectedWatch.At(AfterConvergence(step))}, WhileHeldUp(step), count, input,
+               lists);
+    }
   }
 }
 
-Faults PlanEarlySteps(const PlanInput& input) {
-  Faults faults;
-  AddWithSteps(kEarlyStep.At(AtStart()), 1, input.options, faults);
-  AddStepsAtWrites(input, faults);
-  if (!IsFocused(input.reference)) AddStepsAtWatches(input, faults);
-  return faults;
+Faults StepsBeforeRestart(const RestartInput& input) {
+  // The oracle has no expected state for an upgrade that is combined with an early step.
+  if (input.reference.request.old_version) return {};
+  // At a convergence point, one early step is the same as a crash after the user's write.
+  const uint32_t count = input.point() != nullptr ? 2 : 1;
+  const auto steps = EarlySteps(AtRestart(input.state().steps_done), count, input.options);
+  return steps ? Faults{*steps} : Faults();
 }
 
-Faults PlanStepsBeforeRestart(const RestartInput& input) {
-  // The oracle has no expected state for an upgrade that is combined with an early step.
-  if (input.history[0].request.old_version) return {};
-  const Trigger start = AtStart(input.snapshots.Get(input.past().snapshot).steps_done);
-  Faults faults;
-  // At a convergence point, one early step is the same as a crash after the user's write.
-  AddWithSteps(kEarlyStep.At(start), EndsConverged(input.past()) ? 2 : 1, input.options, faults);
-  return faults;
+FaultLists PlanEarlySteps(const PlanInput& input) {
+  FaultLists lists;
+  if (!input.wants_only_stops) {
+    AddSteps({}, AtStart(), 1, input, lists);
+    AddStepsAtWrites(input, lists);
+    if (!IsFocused(input.reference)) AddStepsAtWatches(input, lists);
+  }
+  lists.append_range(AtStops(input, StepsBeforeRestart));
+  return lists;
 }
 
 std::string DescribeEarlyStep(const Fault& fault) {
-  const std::string& during = fault.trigger().during();
-  if (during == kLostRequest.name)
-    return "the request $write is lost, and the user applies $steps before its retry";
-  if (during == kDelayedWatch.name)
-    return "the user applies $steps while watch events for $kind are delayed";
-  if (during == kDisconnectedWatch.name) return "the watches are disconnected during $steps";
   if (fault.trigger().has_write()) return "just after $write, the user applies $steps";
   return "the user applies $steps while the controller is down";
 }
@@ -98,7 +100,6 @@ const FaultAction kEarlyStep = {
     .family = Family::kConcurrency,
     .describe = DescribeEarlyStep,
     .plan = PlanEarlySteps,
-    .plan_restart = PlanStepsBeforeRestart,
     .why_unplanned = "the workload has no steps that change an object",
 };
 

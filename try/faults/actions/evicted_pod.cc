@@ -11,7 +11,7 @@ std::string DescribeEviction(const Fault& fault) {
     return "Pod $pod $stage is evicted during its init container $container";
   if (fault.trigger().moment() == Trigger::BEFORE_STEP)
     return "Pod $pod $stage is evicted while it runs";
-  if (fault.trigger().moment() != Trigger::START) return "Pod $pod is evicted after $write";
+  if (fault.trigger().moment() != Trigger::AT_RESTART) return "Pod $pod is evicted after $write";
   return "Pod $pod is evicted while the controller is down for $duration";
 }
 
@@ -23,7 +23,6 @@ const FaultAction kEvictedPod = {
     .describe = DescribeEviction,
     .aftermath = "after an eviction",
     .plan = FromPodTable<kEvictedPod>,
-    .plan_restart = FromPodTable<kEvictedPod>,
     .why_unplanned = kNoPodRuns,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,

@@ -8,7 +8,7 @@ namespace {
 
 std::string DescribeFailedPod(const Fault& fault) {
   if (fault.pod().empty()) return "all Pods end in the phase Failed after $write";
-  if (fault.trigger().moment() == Trigger::START)
+  if (fault.trigger().moment() == Trigger::AT_RESTART)
     return "Pod $pod ends in the phase Failed while the controller is down";
   if (fault.trigger().moment() == Trigger::BEFORE_STEP)
     return "Pod $pod ends in the phase Failed at the start $stage";
@@ -23,7 +23,6 @@ const FaultAction kFailedPod = {
     .describe = DescribeFailedPod,
     .aftermath = "after a Pod has failed",
     .plan = FromPodTable<kFailedPod>,
-    .plan_restart = FromPodTable<kFailedPod>,
     .why_unplanned = kNoRunningPod,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,

@@ -7,10 +7,10 @@
 namespace try_ {
 namespace {
 
-Faults FailedReadsIn(const RunRecord& run) {
+Faults FailedReadsIn(const RunRecord& run, const Trigger& trigger) {
   Faults faults;
   const auto add = [&](const std::string& kind, uint32_t code) {
-    Fault& fault = faults.emplace_back(kFailedRead.At(AtStart()));
+    Fault& fault = faults.emplace_back(kFailedRead.At(trigger));
     fault.set_group_kind(kind);
     fault.set_code(code);
   };
@@ -22,12 +22,12 @@ Faults FailedReadsIn(const RunRecord& run) {
   return faults;
 }
 
-Faults PlanFailedReads(const PlanInput& input) { return FailedReadsIn(input.reference); }
+Faults PlanFailedReads(const PlanInput& input) { return FailedReadsIn(input.reference, AtStart()); }
 
 Faults PlanFailedReadsAtRestart(const RestartInput& input) {
-  const bool is_sampled = input.past().converged == 1 || input.options.thorough;
+  const bool is_sampled = input.position.converged() == 1 || input.options.thorough;
   if (!input.follows_only_an_idle_crash() || !is_sampled) return {};
-  return FailedReadsIn(*input.past().record);
+  return FailedReadsIn(input.reference, AtRestart());
 }
 
 }  // namespace
@@ -36,8 +36,7 @@ const FaultAction kFailedRead = {
     .name = "failed-read",
     .family = Family::kApi,
     .description = "reads of $kind objects fail once$code",
-    .plan = PlanFailedReads,
-    .plan_restart = PlanFailedReadsAtRestart,
+    .plan = Each<PlanFailedReads, PlanFailedReadsAtRestart>,
     .why_unplanned = "the controller reads only through informers",
     .is_excluded_by_focus = true,
     .fails_reads = true,

@@ -1,4 +1,4 @@
-// A real container gets SIGKILL, and the kubelet restarts it.
+// A real container gets SIGKILL. The kubelet restarts it, or else its Pod fails.
 
 #include <string>
 
@@ -12,6 +12,7 @@ Faults PlanKilledContainers(const PlanInput& input) {
   Faults faults = AtIdlePods(kKilledContainer, Victims::kRealContainers, input);
   for (const Fault& fault : AtBusyPods(kKilledContainer, Victims::kRealContainers, input))
     faults.push_back(fault);
+  faults.append_range(AtRealWork(kKilledContainer, input));
   return faults;
 }
 
@@ -19,15 +20,21 @@ std::string OmittedKilledContainers(const PlanInput& input) {
   return PlanKilledContainers(input).empty() ? "" : "for each Pod at each point";
 }
 
+std::string DescribeKilledContainer(const Fault& fault) {
+  if (fault.trigger().moment() == Trigger::BEFORE_STEP)
+    return "container $container of Pod $pod $stage is killed while it runs";
+  return "container $container of Pod $pod is killed after $write";
+}
+
 }  // namespace
 
 const FaultAction kKilledContainer = {
     .name = "killed-container",
     .family = Family::kPods,
-    .description = "container $container of Pod $pod is killed after $write",
+    .describe = DescribeKilledContainer,
     .aftermath = "after a container's restart",
-    .plan = PlanKilledContainers,
-    .why_unplanned = "no long-running Pod has a container from `images`",
+    .plan = Each<PlanKilledContainers>,
+    .why_unplanned = "no Pod has a container from `images`",
     .omission = OmittedKilledContainers,
     .fails_cluster = true,
     .stops_pod = true,

@@ -20,7 +20,7 @@ const FaultAction kLostLease = {
     .name = "lost-lease",
     .family = Family::kLeaders,
     .description = "the leader cannot renew its lock after $write",
-    .plan = PlanLostLeases,
+    .plan = Each<PlanLostLeases>,
     .why_unplanned = "no work under a leader election lock was seen",
     .is_excluded_by_focus = true,
 };

@@ -15,7 +15,8 @@ const FaultAction kLostRequest = {
     .name = "lost-request",
     .family = Family::kApi,
     .description = "the request $write is lost",
-    .plan = PlanLostRequests,
+    .with_step = "the request $write is lost, and the user applies $steps before its retry",
+    .plan = Each<PlanLostRequests>,
     .turns = 8,
     .fails_write = true,
 };

@@ -17,7 +17,7 @@ const FaultAction kPausedLeader = {
     .name = "paused-leader",
     .family = Family::kLeaders,
     .description = "the leader is paused until it has lost its lock",
-    .plan = PlanPausedLeader,
+    .plan = Each<PlanPausedLeader>,
     .why_unplanned = "no work under a leader election lock was seen in an isolated network",
     .distorts_state = true,
 };

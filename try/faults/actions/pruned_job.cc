@@ -7,8 +7,8 @@ namespace {
 
 Faults PlanPrunedJobs(const RestartInput& input) {
   const auto is_job = [](const auto& entry) { return entry.first.kind == "Job"; };
-  if (absl::c_none_of(input.snapshots.Get(input.past().snapshot).objects, is_job)) return {};
-  Faults faults = kDowntime.plan_restart(input);
+  if (absl::c_none_of(input.state().objects, is_job)) return {};
+  Faults faults = DowntimesAt(input);
   for (Fault& fault : faults) fault.set_action(kPrunedJob.name);
   return faults;
 }
@@ -19,7 +19,7 @@ const FaultAction kPrunedJob = {
     .name = "pruned-job",
     .family = Family::kRestarts,
     .description = "finished Jobs are deleted while the controller is down for $duration",
-    .plan_restart = PlanPrunedJobs,
+    .plan = Each<PlanPrunedJobs>,
     .why_unplanned = "no crash leaves a Job behind",
     .must_be_named = true,
     .delays_start = true,

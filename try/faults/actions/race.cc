@@ -16,7 +16,10 @@ Faults PlanRaces(const PlanInput& input) {
 Faults PlanRaceAtRestart(const RestartInput& input) {
   const bool applies =
       input.options.thorough ? input.follows_only_a_crash() : input.follows_only_an_idle_crash();
-  return applies ? Faults{RaceWith(1)} : Faults();
+  if (!applies) return {};
+  Fault fault = kRace.At(AtRestart());
+  fault.set_order(1);
+  return {fault};
 }
 
 }  // namespace
@@ -25,8 +28,7 @@ const FaultAction kRace = {
     .name = "race",
     .family = Family::kConcurrency,
     .description = "requests, events and threads are reordered",
-    .plan = PlanRaces,
-    .plan_restart = PlanRaceAtRestart,
+    .plan = Each<PlanRaces, PlanRaceAtRestart>,
     .is_excluded_by_focus = true,
 };
 

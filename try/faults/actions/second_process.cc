@@ -16,7 +16,7 @@ const FaultAction kSecondProcess = {
     .name = "second-process",
     .family = Family::kLeaders,
     .description = "two controller processes run at once",
-    .plan = PlanSecondProcess,
+    .plan = Each<PlanSecondProcess>,
     .why_unplanned = "no work under a leader election lock was seen in an isolated network",
 };
 

@@ -29,7 +29,7 @@ const FaultAction kShutdown = {
     .name = "shutdown",
     .family = Family::kRestarts,
     .description = "the controller receives SIGTERM after $write",
-    .plan = PlanShutdowns,
+    .plan = Each<PlanShutdowns>,
     .omission = OmittedShutdowns,
     .stops_controller = true,
 };

@@ -27,20 +27,21 @@ std::vector<size_t> ControllerChanges(const RunRecord& record, size_t count) {
 
 // A stale state is identified by the index of the first write that it lacks. Returns the states
 // that precede or show a deletion, and those that precede a workload step.
-std::set<size_t> CriticalStaleStates(const Segment& past, SnapshotStore& snapshots) {
+std::set<size_t> CriticalStaleStates(const RestartInput& input) {
   std::set<size_t> states;
-  for (size_t i = 0; i < past.writes; ++i) {
-    const WriteRecord& write = past.record->writes[i];
+  for (size_t i = 0; i < input.position.writes(); ++i) {
+    const WriteRecord& write = input.reference.writes[i];
     if (!IsSignificant(write)) continue;
     if (write.by() == WriteRecord::USER) states.insert(i);
-    if (snapshots.Removes(StateBefore(past, i), write.snapshot())) states.insert({i, i + 1});
+    if (input.snapshots.Removes(StateBefore(input.reference, i), write.snapshot()))
+      states.insert({i, i + 1});
   }
   return states;
 }
 
 // Merges the stale states that look the same to a reader of `kinds`, and drops those that look
 // current.
-std::set<size_t> DistinctViews(const Segment& past, const std::set<size_t>& states,
+std::set<size_t> DistinctViews(const RestartInput& input, const std::set<size_t>& states,
                                const std::vector<std::string>& kinds) {
   const auto is_visible = [&](const WriteRecord& write) {
     return IsSignificant(write) && write.verb() != "exec" &&
@@ -48,35 +49,35 @@ std::set<size_t> DistinctViews(const Segment& past, const std::set<size_t>& stat
   };
   std::set<size_t> views;
   for (size_t i : states) {
-    while (i < past.writes && !is_visible(past.record->writes[i])) ++i;
-    if (i < past.writes) views.insert(i);
+    while (i < input.position.writes() && !is_visible(input.reference.writes[i])) ++i;
+    if (i < input.position.writes()) views.insert(i);
   }
   return views;
 }
 
 Faults PlanStaleStates(const RestartInput& input) {
   if (!input.follows_only_an_idle_crash()) return {};
-  const Segment& past = input.past();
-  const RunRecord& record = *past.record;
-  const std::vector<WriteTarget> targets = TargetsOf(record, input.snapshots);
+  const RunRecord& record = input.reference;
   Faults faults;
   const auto add = [&](const std::set<size_t>& views, const std::string& kind) {
     for (const size_t i : views) {
-      Fault& fault = faults.emplace_back(kStaleState.At(AtStart()));
-      *fault.mutable_trigger()->mutable_write() = targets[i];
+      Fault& fault = faults.emplace_back(kStaleState.At(AtRestart()));
+      *fault.mutable_trigger()->mutable_write() = input.targets[i];
       fault.set_group_kind(kind);
-      fault.set_snapshot(StateBefore(past, i));
+      fault.set_stale_writes(static_cast<uint32_t>(i));
       fault.set_refuses_streaming(record.streams_lists);
     }
   };
-  std::set<size_t> critical = CriticalStaleStates(past, input.snapshots);
-  for (size_t i = 0; input.options.thorough && i < past.writes; ++i) critical.insert(i);
+  std::set<size_t> critical = CriticalStaleStates(input);
+  for (size_t i = 0; input.options.thorough && i < input.position.writes(); ++i) critical.insert(i);
 
   std::set<size_t> states = critical;
-  const size_t samples =
-      past.converged == record.converged.size() ? kStaleSamplesAtEnd : kStaleSamplesEarlier;
-  for (const size_t i : Spread(ControllerChanges(record, past.writes), samples)) states.insert(i);
-  add(DistinctViews(past, states, record.stale_readable), "");
+  const size_t samples = input.position.converged() == record.converged.size()
+                             ? kStaleSamplesAtEnd
+                             : kStaleSamplesEarlier;
+  for (const size_t i : Spread(ControllerChanges(record, input.position.writes()), samples))
+    states.insert(i);
+  add(DistinctViews(input, states, record.stale_readable), "");
 
   // Informers catch up independently, so an old desired state can meet the current actual state.
   if (record.stale_readable.size() < 2) return faults;
@@ -84,7 +85,7 @@ Faults PlanStaleStates(const RestartInput& input) {
     const bool is_desired_state = absl::c_any_of(record.writes, [&](const WriteRecord& write) {
       return write.by() == WriteRecord::USER && KindOf(write) == kind;
     });
-    if (is_desired_state) add(DistinctViews(past, critical, {kind}), kind);
+    if (is_desired_state) add(DistinctViews(input, critical, {kind}), kind);
   }
   return faults;
 }
@@ -105,7 +106,7 @@ const FaultAction kStaleState = {
     .name = "stale-state",
     .family = Family::kRestarts,
     .describe = DescribeStaleState,
-    .plan_restart = PlanStaleStates,
+    .plan = Each<PlanStaleStates>,
     .why_unplanned = "no read permits a stale response about a kind that changes",
     .omission = OmittedStaleStates,
     .is_excluded_by_focus = true,

@@ -10,12 +10,11 @@ namespace {
 
 std::vector<size_t> UpdatesOfChildren(const PlanInput& input) {
   SnapshotStore& snapshots = input.snapshots;
-  const Segment whole = WholeRun({.snapshot = input.options.start}, input.reference);
   std::vector<size_t> writes = WritesToChildren(input);
   std::erase_if(writes, [&](size_t i) {
     const WriteRecord& write = input.reference.writes[i];
     const Object* child = snapshots.Get(write.snapshot()).Find(snapshots.SubjectOf(write));
-    return snapshots.Get(StateBefore(whole, i)).FindUid(child->uid) == nullptr;
+    return snapshots.Get(StateBefore(input.reference, i)).FindUid(child->uid) == nullptr;
   });
   return writes;
 }
@@ -34,7 +33,7 @@ const FaultAction kUndoneWrite = {
     .name = "undone-write",
     .family = Family::kConcurrency,
     .description = "another actor at once undoes $write",
-    .plan = PlanUndoneWrites,
+    .plan = Each<PlanUndoneWrites>,
     .why_unplanned = "the controller updates no lasting object of its own",
     .omission = OmittedUndoneWrites,
     .edits_children = true,

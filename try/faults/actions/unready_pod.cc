@@ -10,7 +10,8 @@ namespace {
 std::string DescribeUnreadyPod(const Fault& fault) {
   const char* since = "from the start $stage";
   if (fault.trigger().moment() == Trigger::WHILE_IDLE) since = "after $write";
-  if (fault.trigger().moment() == Trigger::START) since = "from before the controller's restart";
+  if (fault.trigger().moment() == Trigger::AT_RESTART)
+    since = "from before the controller's restart";
   return absl::StrCat(fault.pod().empty() ? "all Pods are" : "Pod $pod is", " unready ", since,
                       ", ", fault.seconds() == 0 ? "until replaced" : "for $duration");
 }
@@ -23,7 +24,6 @@ const FaultAction kUnreadyPod = {
     .describe = DescribeUnreadyPod,
     .aftermath = "after Pods were unready",
     .plan = FromPodTable<kUnreadyPod>,
-    .plan_restart = FromPodTable<kUnreadyPod>,
     .why_unplanned = kNoRunningPod,
     .omission = OmittedVictims,
     .lasts = true,

@@ -7,7 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "try/faults/action.h"
+#include "try/faults/lists.h"
 
 namespace try_ {
 namespace {
@@ -22,39 +22,18 @@ bool IsShort(const PodGroup& group) {
   return IsBudget(group) ? group.ready() < group.required() : group.ready() == 0;
 }
 
-// Returns the run's last convergence point after `step` workload steps, or null.
-const Converged* PointAfter(int32_t step, const RunRecord& run) {
-  const Converged* last = nullptr;
-  for (const Converged& point : run.converged) {
-    if (point.step() == step) last = &point;
-  }
-  return last;
-}
-
-// Returns the history's last convergence point before a write of one of its segments, or null.
-const Converged* PointBefore(size_t write, const Segment& holder, const History& history) {
-  const Converged* last = nullptr;
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.converged; ++i) {
-      const Converged& point = segment.record->converged[i];
-      if (&segment != &holder || point.writes() <= write) last = &point;
-    }
-    if (&segment == &holder) break;
-  }
-  return last;
-}
-
 // Checks the writes of one history that take a Pod out of service.
 class DisruptionCheck {
  public:
-  DisruptionCheck(const History& history, const RunRecord& reference, SnapshotStore& snapshots)
-      : history_(history), reference_(reference), snapshots_(snapshots) {}
+  DisruptionCheck(const RunRecord& run, const RunRecord& reference, const RunRecord* old_version,
+                  SnapshotStore& snapshots)
+      : run_(run), reference_(reference), old_version_(old_version), snapshots_(snapshots) {}
 
   // `group` is one that `write` has disrupted, and `since` the convergence point before that.
   std::optional<Difference> Check(const PodGroup& group, const WriteRecord& write,
                                   const Converged& since) const {
     // A step that is taken back does not count as applied, but may disrupt as much as that step.
-    const Fault* failure = ClusterFaultIn(history_[0].request.fault);
+    const Fault* failure = ClusterFaultIn(run_.request);
     const bool is_in_undone_step =
         failure != nullptr && ActionOf(*failure).undoes_step && write.step() == StepOf(*failure);
     const int32_t step = write.step() + (is_in_undone_step ? 1 : 0);
@@ -107,7 +86,7 @@ class DisruptionCheck {
   uint32_t LastingSize(const PodGroup& group, const Converged& since, int32_t step) const {
     uint32_t size = ReadyAt(&since, group);
     for (int32_t at = since.step(); at <= step; ++at)
-      size = std::min(size, ReadyAt(PointAfter(at, reference_), group));
+      size = std::min(size, ReadyAt(LastPointAfter(at, reference_), group));
     return size;
   }
 
@@ -120,21 +99,20 @@ class DisruptionCheck {
                return IsSame(one, group) && IsDisrupted(one, size);
              });
     };
-    const Segment& first = history_[0];
-    const bool is_reference = history_.size() == 1 && first.record == &reference_;
-    if (is_reference) return !IsBudget(group);
+    if (&run_ == &reference_) return !IsBudget(group);
     return absl::c_any_of(reference_.writes, disrupts) ||
-           (first.request.old_version && absl::c_any_of(first.record->writes, disrupts));
+           (old_version_ != nullptr && absl::c_any_of(old_version_->writes, disrupts));
   }
 
-  const History& history_;
+  const RunRecord& run_;
   const RunRecord& reference_;
+  const RunRecord* const old_version_;
   SnapshotStore& snapshots_;
 };
 
 // Checks that no lock is abandoned that the reference run keeps renewing.
 void CheckHasLeader(const Converged& point, const RunRecord& reference, Differences& differences) {
-  const Converged* usual = PointAfter(point.step(), reference);
+  const Converged* usual = LastPointAfter(point.step(), reference);
   // A lock that is named after its process is succeeded by another one.
   if (usual == nullptr || point.renewed_locks_size() >= usual->renewed_locks_size()) return;
   for (const std::string& lock : point.abandoned_locks()) {
@@ -148,23 +126,25 @@ void CheckHasLeader(const Converged& point, const RunRecord& reference, Differen
 
 }  // namespace
 
-Differences CheckAvailability(const History& history, const RunRecord& reference,
-                              SnapshotStore& snapshots) {
-  const DisruptionCheck disruptions(history, reference, snapshots);
+Differences CheckAvailability(const RunRecord& run, const RunRecord& reference,
+                              SnapshotStore& snapshots, const RunRecord* old_version) {
+  const DisruptionCheck disruptions(run, reference, old_version, snapshots);
   Differences differences;
-  for (const Segment& segment : history) {
-    if (segment.request.old_version) continue;
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      for (const PodGroup& group : write.disrupted()) {
-        const Converged* since = PointBefore(i, segment, history);
-        if (since == nullptr) continue;
-        if (const auto one = disruptions.Check(group, write, *since)) differences.push_back(*one);
-      }
+  bool is_old = false;
+  const Converged* since = nullptr;
+  const auto on_start = [&](const protocol::Start& start) { is_old = start.old_version(); };
+  const auto on_point = [&](const Converged& point) {
+    since = &point;
+    if (!is_old) CheckHasLeader(point, reference, differences);
+  };
+  const auto on_write = [&](size_t at) {
+    if (is_old || since == nullptr) return;
+    for (const PodGroup& group : run.writes[at].disrupted()) {
+      if (const auto one = disruptions.Check(group, run.writes[at], *since))
+        differences.push_back(*one);
     }
-    for (size_t i = 0; i < segment.converged; ++i)
-      CheckHasLeader(segment.record->converged[i], reference, differences);
-  }
+  };
+  Visit(run, EndOf(run), {on_start, on_point, on_write});
   return differences;
 }
 

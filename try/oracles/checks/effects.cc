@@ -12,7 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "try/faults/action.h"
+#include "try/faults/lists.h"
 #include "try/state/entries.h"
 
 namespace try_ {
@@ -198,15 +198,14 @@ Differences CompareEffects(const Stage& expected, const Stage& stage, const Trac
   return differences;
 }
 
-Differences CheckTicks(const History& history, const RunRecord& reference, const Mask& mask) {
+Differences CheckTicks(const RunRecord& run, const RunRecord& reference, const Mask& mask) {
   // The reference run gets twice this window, so that jitter in a short period does not count.
   constexpr int64_t kRetryMs = 12'000;
-  const RunRecord& run = *history[0].record;
   const auto lost =
       absl::c_find_if(run.writes, [](const WriteRecord& one) { return one.faulted(); });
   const bool loses_response =
-      ActionOf(history[0].request.fault).hides_success && lost != run.writes.end();
-  const bool restarts = history.size() > 1 || run.restarts > 0;
+      FaultThat(&FaultAction::hides_success, run.request) != nullptr && lost != run.writes.end();
+  const bool restarts = run.starts.size() > 1 || run.restarts > 0;
   if (!loses_response || restarts) return {};
   for (const Subject& glob : mask.periodic_objects) {
     int64_t usual = 1;

@@ -16,7 +16,7 @@ Differences CompareEffects(const Stage& expected, const Stage& stage, const Trac
 
 // Returns kRepeated if a lost response makes the controller create a periodic object twice for one
 // tick. Restarts are not checked, because a ticker may rightly fire on every start.
-Differences CheckTicks(const History& history, const RunRecord& reference, const Mask& mask);
+Differences CheckTicks(const RunRecord& run, const RunRecord& reference, const Mask& mask);
 
 }  // namespace try_
 

@@ -71,18 +71,19 @@ int64_t SuccessesLike(const Life& victim, const PodHistory& pods, const Failure&
 
 }  // namespace
 
-Failure::Failure(const History& failed, const Trace& failed_trace, const RunRecord& reference_run,
+Failure::Failure(const RunRecord& failed, const Trace& failed_trace, const RunRecord& reference_run,
                  const Trace& reference_trace, SnapshotStore& store)
-    : history(failed),
+    : record(failed),
       trace(failed_trace),
       reference(reference_run),
       usual(reference_trace),
       snapshots(store),
-      fault(*ClusterFaultIn(ClusterFailureIn(history)->request.fault)),
+      fault(ClusterFaultIn(record.request) != nullptr ? *ClusterFaultIn(record.request)
+                                                      : Fault::default_instance()),
       action(ActionOf(fault)),
-      impact(ClusterFailureIn(history)->record->observations.impact()),
-      pods(history, snapshots),
-      usual_pods({WholeRun({.snapshot = history[0].request.snapshot}, reference)}, snapshots) {}
+      impact(record.observations.impact()),
+      pods(record, snapshots),
+      usual_pods(reference, snapshots) {}
 
 const Stage* StageAfter(int64_t step, const Trace& trace) {
   const Stage* last = nullptr;
@@ -95,7 +96,7 @@ const Stage* StageAfter(int64_t step, const Trace& trace) {
 const Stage* DisturbedStep(const Failure& run) {
   const bool is_between_steps =
       run.action.fails_probes && run.fault.trigger().moment() != Trigger::BEFORE_STEP;
-  if (run.action.stops_pod || is_between_steps) return nullptr;
+  if (!run.action.fails_cluster || run.action.stops_pod || is_between_steps) return nullptr;
   return StageAfter(StepOf(run.fault) + (run.action.undoes_step ? 1 : 0), run.usual);
 }
 
@@ -205,8 +206,7 @@ Differences LostEvidenceAt(const Checkpoint& at, const Failure& run) {
           JoinPath({object.kind(), object.namespace_(), object.name()}) != result.object())
         continue;
       one.object = SubjectOf(object);
-      if (one.found.empty())
-        one.found = "it has " + DescribeOutcome(object, view, *run.history.back().record);
+      if (one.found.empty()) one.found = "it has " + DescribeOutcome(object, view, run.record);
     }
     one.found = OneLine(
         absl::StrCat(one.found, one.found.empty() ? "" : ", in ", "'", one.expectation, "'"));

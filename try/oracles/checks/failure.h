@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "try/faults/action.h"
+#include "try/faults/lists.h"
 #include "try/oracles/checks/pod_history.h"
 #include "try/oracles/trace.h"
 
@@ -16,16 +16,16 @@ namespace try_ {
 
 // A history and the reference run. The Pods that the fault has hit are its *victims*.
 struct Failure {
-  // `failed` must have a ClusterFailureIn. All arguments must outlive this object.
-  Failure(const History& failed, const Trace& failed_trace, const RunRecord& reference_run,
+  // All arguments must outlive this object.
+  Failure(const RunRecord& failed, const Trace& failed_trace, const RunRecord& reference_run,
           const Trace& reference_trace, SnapshotStore& store);
 
-  const History& history;
+  const RunRecord& record;
   const Trace& trace;
   const RunRecord& reference;
   const Trace& usual;  // Of the reference run.
   SnapshotStore& snapshots;
-  const Fault& fault;
+  const Fault& fault;  // That of the cluster. Empty in a random walk that has none.
   const FaultAction& action;
   const protocol::Impact& impact;
   const PodHistory pods, usual_pods;

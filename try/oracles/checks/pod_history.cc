@@ -90,26 +90,21 @@ bool Life::HasSucceeded() const {
          last->Text("status.conditions[Failed].status") != "True";
 }
 
-PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
-  const Segment* failure = ClusterFailureIn(history);
-  const protocol::Impact impact =
-      failure == nullptr ? protocol::Impact() : failure->record->observations.impact();
-  AddState(snapshots.Get(history[0].request.snapshot));
-  for (const Segment& segment : history) {
-    if (&segment == failure) fault_begin_ = writes_.size();
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      if (!write.changed() || write.snapshot().empty()) continue;
-      const Snapshot& after = snapshots.Get(write.snapshot());
-      if (after.external_digest != states_.back()->external_digest) {
-        for (const std::string& path : EntriesOnlyIn(after, *states_.back()))
-          creators_[PlaceOfAddress(path)] = &write;
-      }
-      writes_.push_back(&write);
-      AddState(after);
-      if (&segment == failure && i < impact.writes()) fault_begin_ = writes_.size();
-      if (&segment == failure && i < impact.writes_at_end()) fault_end_ = writes_.size();
+PodHistory::PodHistory(const RunRecord& run, SnapshotStore& snapshots) {
+  const protocol::Impact& impact = run.observations.impact();
+  AddState(snapshots.Get(run.initial_snapshot()));
+  for (size_t i = 0; i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
+    if (!write.changed() || write.snapshot().empty()) continue;
+    const Snapshot& after = snapshots.Get(write.snapshot());
+    if (after.external_digest != states_.back()->external_digest) {
+      for (const std::string& path : EntriesOnlyIn(after, *states_.back()))
+        creators_[PlaceOfAddress(path)] = &write;
     }
+    writes_.push_back(&write);
+    AddState(after);
+    if (i < impact.writes()) fault_begin_ = writes_.size();
+    if (i < impact.writes_at_end()) fault_end_ = writes_.size();
   }
   for (Life& life : lives_) {
     life.is_victim = absl::c_linear_search(impact.pod_uids(), life.last->uid);

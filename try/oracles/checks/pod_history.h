@@ -53,7 +53,7 @@ struct Life {
 class PodHistory {
  public:
   // The store's mask must not change. A history without a fault of the cluster has no victims.
-  PodHistory(const History& history, SnapshotStore& snapshots);
+  PodHistory(const RunRecord& run, SnapshotStore& snapshots);
   PodHistory(const PodHistory&) = delete;
 
   // The snapshots of the history, oldest first, and the write that has led to each but the first.

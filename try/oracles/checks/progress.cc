@@ -161,49 +161,42 @@ Differences ViolationsIn(const RunRecord& reference, const SnapshotStore& snapsh
   return all;
 }
 
-Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
-                      const std::vector<const WriteRecord*>& fault_effects) {
-  Differences differences;
-  if (!history.back().crashed) {
-    const int64_t step = snapshots.Get(history.back().snapshot).steps_done;
-    differences = CheckEnd(*history.back().record, reference,
-                           step < snapshots.Get(reference.snapshot).steps_done);
-    // If a Pod also fails without faults, the comparison of the states decides.
-    if (CrashLoopsOfPods(reference, snapshots).empty())
-      Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
-    for (Difference& one : differences) one.step = step;
-  }
+Differences CheckRun(const RunRecord& run, const RunRecord& reference, SnapshotStore& snapshots,
+                     const std::vector<const WriteRecord*>& fault_effects) {
+  const int64_t step = snapshots.Get(run.snapshot).steps_done;
+  Differences differences =
+      CheckEnd(run, reference, step < snapshots.Get(reference.snapshot).steps_done);
+  // If a Pod also fails without faults, the comparison of the states decides.
+  if (CrashLoopsOfPods(reference, snapshots).empty())
+    Append(CrashLoopsOfPods(run, snapshots), differences);
+  for (Difference& one : differences) one.step = step;
   // A violation that needs no fault would otherwise lead each finding, and hide the others.
   const Differences usual_at_writes = ViolationsAtEach(reference.writes, snapshots);
   const Differences usual_at_rest = ViolationsAtEach(reference.converged, snapshots);
   // For each current violation, whether the fault has begun it.
   std::map<std::vector<std::string>, bool> violated;
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      const auto earlier = std::exchange(violated, {});
-      for (const protocol::InvariantResult& violation : write.violations()) {
-        const std::vector key = {violation.invariant(), violation.object(), violation.values()};
-        violated[key] =
-            earlier.contains(key) ? earlier.at(key) : absl::c_linear_search(fault_effects, &write);
-        Difference one = ViolationAt(write.step(), violation, snapshots);
-        if (violated[key]) one.when = {Qualifier::kByFault};
-        if (!HasSameViolation(usual_at_writes, one)) differences.push_back(one);
-      }
-      CheckNotDeposed(write, snapshots, differences);
+  for (const WriteRecord& write : run.writes) {
+    const auto earlier = std::exchange(violated, {});
+    for (const protocol::InvariantResult& violation : write.violations()) {
+      const std::vector key = {violation.invariant(), violation.object(), violation.values()};
+      violated[key] =
+          earlier.contains(key) ? earlier.at(key) : absl::c_linear_search(fault_effects, &write);
+      Difference one = ViolationAt(write.step(), violation, snapshots);
+      if (violated[key]) one.when = {Qualifier::kByFault};
+      if (!HasSameViolation(usual_at_writes, one)) differences.push_back(one);
     }
-    for (size_t i = 0; i < segment.converged; ++i) {
-      const protocol::Converged& point = segment.record->converged[i];
-      for (const protocol::InvariantResult& violation : point.violations()) {
-        const Difference one = ViolationAt(point.step(), violation, snapshots);
-        if (!HasSameViolation(usual_at_rest, one)) differences.push_back(one);
-      }
-      if (point.verify_failure().empty()) continue;
-      differences.push_back({.kind = kVerify,
-                             .object = {Subject::Type::kCluster},
-                             .found = point.verify_failure(),
-                             .step = point.step()});
+    CheckNotDeposed(write, snapshots, differences);
+  }
+  for (const protocol::Converged& point : run.converged) {
+    for (const protocol::InvariantResult& violation : point.violations()) {
+      const Difference one = ViolationAt(point.step(), violation, snapshots);
+      if (!HasSameViolation(usual_at_rest, one)) differences.push_back(one);
     }
+    if (point.verify_failure().empty()) continue;
+    differences.push_back({.kind = kVerify,
+                           .object = {Subject::Type::kCluster},
+                           .found = point.verify_failure(),
+                           .step = point.step()});
   }
   return differences;
 }

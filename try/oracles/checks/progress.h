@@ -11,11 +11,11 @@ namespace try_ {
 // Returns the violated invariants of a run without faults.
 Differences ViolationsIn(const RunRecord& reference, const SnapshotStore& snapshots);
 
-// Returns the violations that `reference` lacks, and a former leader's writes. Unless the history
-// ends in a crash, it also returns why its last run did not finish, and its new rejections.
+// Returns the violations that `reference` lacks, and a former leader's writes. Also returns why the
+// run did not finish, and its new rejections.
 // A violation that one of `fault_effects` begins has that qualifier until the cluster converges.
-Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
-                      const std::vector<const WriteRecord*>& fault_effects = {});
+Differences CheckRun(const RunRecord& run, const RunRecord& reference, SnapshotStore& snapshots,
+                     const std::vector<const WriteRecord*>& fault_effects = {});
 
 // Returns the periodic changes that only one of two converged stages has. Also returns kLate if
 // `stage` took a minute more than twice as long, and no rule accepts the state until then.

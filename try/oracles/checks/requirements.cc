@@ -57,7 +57,7 @@ Differences WithNamesOfVictims(Differences differences, const Failure& run) {
 // --- 1. The controller works, and 2. your statements hold ---
 
 Differences RunsAreSound(const Failure& run) {
-  return CheckRuns(run.history, run.reference, run.snapshots, EffectsOfFault(run.pods));
+  return CheckRun(run.record, run.reference, run.snapshots, EffectsOfFault(run.pods));
 }
 
 Differences DeletionsFinish(const Checkpoint& at, const Failure& run) {
@@ -74,7 +74,7 @@ Differences DeletionsFinish(const Checkpoint& at, const Failure& run) {
 // --- 3. The controller causes no outage ---
 
 Differences CausesNoOutage(const Failure& run) {
-  return CheckAvailability(run.history, run.reference, run.snapshots);
+  return CheckAvailability(run.record, run.reference, run.snapshots);
 }
 
 // --- 6. Health returns ---
@@ -206,7 +206,7 @@ Differences SettingsStay(const Checkpoint& at, const Failure& run) {
 // --- 8. Nothing is done twice ---
 
 Differences ReplacementsStay(const Failure& run) {
-  if (run.action.undoes_step) return {};
+  if (run.action.undoes_step || !run.action.fails_cluster || run.action.spares_pods) return {};
   Differences differences;
   for (const Life& pod : run.pods.lives()) {
     const bool is_replacement =

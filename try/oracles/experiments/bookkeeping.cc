@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <ranges>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "try/faults/actions.h"
+#include "try/faults/lists.h"
 #include "try/oracles/checks/state.h"
 #include "try/oracles/reference/health.h"
 
@@ -134,21 +136,24 @@ std::optional<Log> ReadLog(const std::vector<Update>& updates, const std::string
 
 // Returns whether the built-in controllers go on before a restarted controller can act, because it
 // is down or waits for its lock.
-bool StartsLate(const Segment& restart, int64_t step) {
+bool StartsLate(const protocol::Start& restart, const RunRecord& run, int64_t step) {
+  const size_t first = restart.position().writes();
   bool has_cluster_moved = false;
-  for (size_t i = 0; i < restart.writes; ++i) {
-    const WriteRecord& write = restart.record->writes[i];
+  for (size_t i = first; i < WritesUntilRestart(run, first); ++i) {
+    const WriteRecord& write = run.writes[i];
     if (!write.changed()) continue;
     if (write.election()) return has_cluster_moved;
     if (write.by() != WriteRecord::CLUSTER || write.step() > step) break;
     has_cluster_moved = true;
   }
-  return has_cluster_moved && ActionOf(restart.request.fault).delays_start;
+  const Faults begun = RequestUpTo(run, restart.position()).faults;
+  return has_cluster_moved && !begun.empty() && ActionOf(begun.back()).delays_start;
 }
 
-bool MissesStates(const History& history, int64_t step) {
-  return std::any_of(history.begin() + 1, history.end(),
-                     [&](const Segment& restart) { return StartsLate(restart, step); });
+bool MissesStates(const RunRecord& run, int64_t step) {
+  return std::ranges::any_of(run.starts | std::views::drop(1), [&](const protocol::Start& restart) {
+    return StartsLate(restart, run, step);
+  });
 }
 
 // Returns the text of a field or a list with its fresh values, which tell two versions apart.
@@ -158,26 +163,14 @@ std::string ContentAt(const Object& object, const std::string& path) {
          (fresh == object.symbols.end() ? "" : absl::StrJoin(fresh->second, " "));
 }
 
-std::optional<Update> LastUpdateOf(const Place& place, const History& history, int64_t step,
+std::optional<Update> LastUpdateOf(const Place& place, const RunRecord& run, int64_t step,
                                    SnapshotStore& snapshots) {
   std::optional<Update> last;
-  for (const Update& update : UpdatesOf(place.subject, history, step, snapshots)) {
+  for (const Update& update : UpdatesOf(place.subject, run, step, snapshots)) {
     const std::string before = update.before ? ContentAt(*update.before, place.path) : "";
     if (before != ContentAt(*update.after, place.path)) last = update;
   }
   return last;
-}
-
-// Returns the history up to a crash right after the write with this index in its last segment.
-History CrashAfter(size_t write, History history) {
-  Segment& last = history.back();
-  last.writes = write + 1;
-  last.converged = absl::c_count_if(last.record->converged, [&](const protocol::Converged& point) {
-    return point.writes() <= write;
-  });
-  last.snapshot = last.record->writes[write].snapshot();
-  last.crashed = true;
-  return history;
 }
 
 // Returns whether `later` has a higher number, further entries or another fresh value.
@@ -229,26 +222,32 @@ bool IsAlike(const WriteTarget& target, const WriteRecord& write) {
 }
 
 // Returns the controller's first write that fails, or null.
-const WriteRecord* FirstFailedWrite(const History& history) {
+const WriteRecord* FirstFailedWrite(const RunRecord& run) {
   constexpr int64_t kBadRequest = 400;
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.writes; ++i) {
-      const WriteRecord& write = segment.record->writes[i];
-      const bool is_own = write.by() == WriteRecord::CONTROLLER && !write.election();
-      if (is_own && write.code() >= kBadRequest) return &write;
-    }
+  for (const WriteRecord& write : run.writes) {
+    const bool is_own = write.by() == WriteRecord::CONTROLLER && !write.election();
+    if (is_own && write.code() >= kBadRequest) return &write;
   }
   return nullptr;
 }
 
-// Returns the fault for a restart that meets the same trouble as a run with `fault`.
-Fault RepetitionOf(Fault fault) {
-  if (ActionOf(fault).fails_write) {
+// Returns the faults for a restart that meets the same trouble as a process with `fault`.
+Faults RepetitionOf(Fault fault) {
+  const FaultAction& action = ActionOf(fault);
+  if (action.fails_write) {
     fault.mutable_trigger()->mutable_write()->set_occurrence(1);
-    return fault;
+  } else if (action.serves_old_state || action.fails_reads) {
+    fault.mutable_trigger()->set_moment(Trigger::AT_RESTART);
+  } else {
+    return {};
   }
-  const bool affects_reads = ActionOf(fault).serves_old_state || ActionOf(fault).fails_reads;
-  return affects_reads ? fault : Fault();
+  return {fault};
+}
+
+// Returns the fault that the controller's first process has, or an empty one.
+const Fault& FirstFaultOf(const RunRecord& run) {
+  const Faults& faults = run.request.faults;
+  return faults.empty() || IsHolder(faults, 0) ? Fault::default_instance() : faults[0];
 }
 
 }  // namespace
@@ -265,39 +264,33 @@ Place PlaceOf(const Difference& one, const Differences& all) {
 }
 
 // Returns null if the history does not converge after `step`, or lacks the object then.
-const Object* Bookkeeping::ObjectAt(const History& history, int64_t step, const Place& place) {
-  const Object* object = nullptr;
-  for (const Segment& segment : history) {
-    for (size_t i = 0; i < segment.converged; ++i) {
-      const protocol::Converged& point = segment.record->converged[i];
-      if (point.step() == step) object = snapshots_.Get(point.snapshot()).Find(place.subject);
-    }
-  }
-  return object;
+const Object* Bookkeeping::ObjectAt(const RunRecord& run, int64_t step, const Place& place) {
+  const Snapshot* state = StateAfter(step, run, snapshots_);
+  return state == nullptr ? nullptr : state->Find(place.subject);
 }
 
-bool Bookkeeping::IsHealthy(const History& history) const {
-  const RunRecord& run = *history.back().record;
+bool Bookkeeping::IsHealthy(const RunRecord& run) const {
   return run.end == RunRecord::End::kConverged &&
-         HealthOf(run).problems.size() <= HealthOf(*reference_[0].record).problems.size();
+         HealthOf(run).problems.size() <= HealthOf(reference_).problems.size();
 }
 
 // Returns the healthy runs in which the controller sees fewer states, and has another value.
-std::vector<History> Bookkeeping::CoarserRuns(const Place& place, const Comparison& compared) {
+std::vector<const RunRecord*> Bookkeeping::CoarserRuns(const Place& place,
+                                                       const Comparison& compared) {
   const int64_t step = compared.stage.last;
-  if (MissesStates(compared.history, step)) return {compared.history};
+  if (MissesStates(compared.run, step)) return {&compared.run};
   std::vector<RunRequest> requests = lagging_runs_;
-  std::erase_if(requests, [&](const RunRequest& one) { return StepOf(one.fault) > step; });
+  std::erase_if(requests, [&](const RunRequest& one) { return StepOf(one.faults[0]) > step; });
   if (step > 0) {  // A fresh install of the current spec.
     const Fault early = StepsBeforeStart(static_cast<uint32_t>(step));
-    requests.push_back({.snapshot = reference_[0].request.snapshot, .fault = early});
+    requests.push_back({.faults = {early}});
   }
   const std::string usual = ValueAt(*ObjectAt(reference_, step, place), place.path);
-  std::vector<History> runs;
+  std::vector<const RunRecord*> runs;
   for (const RunRequest& request : requests) {
-    History run;
-    if (!alternatives_.Extend(request, run) || !IsHealthy(run)) continue;
-    const Object* object = ObjectAt(run, step, place);
+    const RunRecord* run = alternatives_.Converging(request);
+    if (run == nullptr || !IsHealthy(*run)) continue;
+    const Object* object = ObjectAt(*run, step, place);
     if (object != nullptr && ValueAt(*object, place.path) != usual) runs.push_back(run);
   }
   return runs;
@@ -309,15 +302,16 @@ bool Bookkeeping::IsVersion(const Difference& one, const Comparison& compared) {
   const Place place = {one.object, one.field};
   const Gauge gauge = {[&](const Object& object) { return NumberIn(object, *counter); },
                        [&](const Object& object) { return FieldsWithout(object, *counter); }};
-  const auto counts_changes_in = [&](const History& history) {
+  const auto counts_changes_in = [&](const RunRecord& run) {
     std::vector<Update> updates =
         UpdatesOf(one.object, reference_, compared.stage.last, snapshots_);
-    for (const Update& update : UpdatesOf(one.object, history, compared.stage.last, snapshots_))
+    for (const Update& update : UpdatesOf(one.object, run, compared.stage.last, snapshots_))
       updates.push_back(update);
     return CountsChanges(gauge, updates, OthersThan(place, compared.differences));
   };
-  return counts_changes_in(compared.history) &&
-         absl::c_any_of(CoarserRuns(place, compared), counts_changes_in);
+  return counts_changes_in(compared.run) &&
+         absl::c_any_of(CoarserRuns(place, compared),
+                        [&](const RunRecord* run) { return counts_changes_in(*run); });
 }
 
 // The reference run shows what is a copy, and the history must have kept it up to date.
@@ -363,8 +357,8 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
   const std::optional<Log> expected = ReadLog(usual_updates, place.path);
   if (!expected) return false;
   // Returns nothing unless the list is a log with the right newest entry.
-  const auto entries_skipped_in = [&](const History& history) -> std::optional<Entries> {
-    std::vector<Update> updates = UpdatesOf(place.subject, history, step, snapshots_);
+  const auto entries_skipped_in = [&](const RunRecord& run) -> std::optional<Entries> {
+    std::vector<Update> updates = UpdatesOf(place.subject, run, step, snapshots_);
     const std::optional<Log> log = ReadLog(updates, place.path);
     if (!log || log->newest != expected->newest) return std::nullopt;
     if (log->DropsSoonerThan(*expected) || expected->DropsSoonerThan(*log)) return std::nullopt;
@@ -373,12 +367,12 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
         AreDated(usual) || CountsChanges(gauge, updates, OthersThan(place, compared.differences));
     return is_log ? std::optional(Without(expected->all, log->all)) : std::nullopt;
   };
-  std::optional<Entries> missing = entries_skipped_in(compared.history);
+  std::optional<Entries> missing = entries_skipped_in(compared.run);
   if (!missing) return false;
   // An entry may be missing only if a controller that sees fewer states lacks it too.
   bool varies = false;
-  for (const History& run : CoarserRuns(place, compared)) {
-    const std::optional<Entries> skipped = entries_skipped_in(run);
+  for (const RunRecord* run : CoarserRuns(place, compared)) {
+    const std::optional<Entries> skipped = entries_skipped_in(*run);
     if (!skipped) continue;
     varies = true;
     missing = Without(*missing, *skipped);
@@ -391,26 +385,26 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
 bool Bookkeeping::IsLastSighting(const Place& place, const Comparison& compared) {
   const int64_t step = compared.stage.last;
   const Object* usual = ObjectAt(reference_, step, place);
-  if (usual == nullptr || !MissesStates(compared.history, step)) return false;
+  if (usual == nullptr || !MissesStates(compared.run, step)) return false;
   const std::string text = usual->Text(place.path);
   if (text.empty() || !absl::c_all_of(text, absl::ascii_isdigit)) return false;
-  const Permitted orders = alternatives_.Orders(*reference_[0].record);
-  return absl::c_any_of(orders.histories, [&](const History& run) {
-    const Object* other = ObjectAt(run, step, place);
+  const Permitted orders = alternatives_.Orders(reference_);
+  return absl::c_any_of(orders.runs, [&](const RunRecord* run) {
+    const Object* other = ObjectAt(*run, step, place);
     return other != nullptr && ValueAt(*other, place.path) != ValueAt(*usual, place.path);
   });
 }
 
 bool Bookkeeping::IsRevision(const Difference& one, const Comparison& compared) {
   const Place place = PlaceOf(one, compared.differences);
-  return IsHealthy(compared.history) &&
+  return IsHealthy(compared.run) &&
          (IsVersion(one, compared) || IsCopyOfVersion(one, compared) || IsLog(place, compared) ||
           (IsInStatus(one) && IsLastSighting(place, compared)));
 }
 
 bool Bookkeeping::IsReordered(const Difference& one, const Comparison& compared) {
   const std::optional<Versions> versions = VersionsOf(one.object, compared);
-  if (!versions || !IsHealthy(compared.history)) return false;
+  if (!versions || !IsHealthy(compared.run)) return false;
   const std::string found = ValueAt(versions->found, one.field);
   const auto has_same_words = [&](const Object& object) {
     return WordsIn(object.Text(one.field)) == WordsIn(versions->found.Text(one.field));
@@ -418,14 +412,12 @@ bool Bookkeeping::IsReordered(const Difference& one, const Comparison& compared)
   if (versions->found.Text(one.field).empty() || !has_same_words(versions->expected)) return false;
   const Place place = {one.object, one.field};
   const int64_t step = compared.stage.last;
-  const std::optional<Update> update = LastUpdateOf(place, compared.history, step, snapshots_);
-  if (!update) return false;
-  RunRequest request = compared.history[update->segment].request;
+  if (!LastUpdateOf(place, compared.run, step, snapshots_)) return false;
+  RunRequest request = compared.run.request;
   for (uint32_t i = 0; i < kOtherSeeds; ++i) {
     request.seed += 0x100;  // Beyond those of other experiments.
-    History again;
-    if (!alternatives_.Extend(request, again)) return false;
-    const Object* object = ObjectAt(again, step, place);
+    const RunRecord* again = alternatives_.Converging(request);
+    const Object* object = again == nullptr ? nullptr : ObjectAt(*again, step, place);
     if (object != nullptr && has_same_words(*object) && ValueAt(*object, one.field) != found)
       return true;
   }
@@ -434,9 +426,9 @@ bool Bookkeeping::IsReordered(const Difference& one, const Comparison& compared)
 
 // Compares the reference run, `first`, and its repetitions. `first` has a verdict of its own, so
 // only what the repetitions add to its errors is harm.
-Bookkeeping::Trend Bookkeeping::Follow(const Probe& probe, const History& first, Repeat repeat,
+Bookkeeping::Trend Bookkeeping::Follow(const Probe& probe, const RunRecord& first, Repeat repeat,
                                        int repetitions) {
-  const auto moves_on = [&](const History& from, const History& to, const Place& place) {
+  const auto moves_on = [&](const RunRecord& from, const RunRecord& to, const Place& place) {
     return HasMovedOn(ObjectAt(from, probe.step, place), ObjectAt(to, probe.step, place),
                       place.path);
   };
@@ -445,9 +437,9 @@ Bookkeeping::Trend Bookkeeping::Follow(const Probe& probe, const History& first,
   const auto is_known = [&](const Place& place) {
     return absl::c_any_of(known, [&](const auto& one) { return PlaceOf(one, known) == place; });
   };
-  History last = first;
+  const RunRecord* last = &first;
   for (int i = 0; i < repetitions; ++i) {
-    const std::optional<History> next = repeat(last);
+    const RunRecord* next = repeat(*last);
     if (!next || !IsHealthy(*next)) return Trend::kHarmful;
     // A log may be full after that.
     if (i == 0 && !moves_on(first, *next, probe.place)) return Trend::kSteady;
@@ -459,23 +451,22 @@ Bookkeeping::Trend Bookkeeping::Follow(const Probe& probe, const History& first,
                                              : FindAlike(known, error) != nullptr;
       if (!is_harmless) return Trend::kHarmful;
     }
-    last = *next;
+    last = next;
   }
   return Trend::kMovesOn;
 }
 
 // Explains only a value that one of these restarts leaves too.
-Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const History& history) {
-  const std::string found = ValueAt(*ObjectAt(history, probe.step, probe.place), probe.place.path);
+Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const RunRecord& run) {
+  const std::string found = ValueAt(*ObjectAt(run, probe.step, probe.place), probe.place.path);
   bool explains = false;
-  const auto restart = [&](History run) -> std::optional<History> {
-    if (!CutAfter(probe.step, run) || !alternatives_.Extend({.snapshot = run.back().snapshot}, run))
-      return std::nullopt;
-    const Object* object = ObjectAt(run, probe.step, probe.place);
+  const auto restart = [&](const RunRecord& before) -> const RunRecord* {
+    const RunRecord* next = alternatives_.Restarted(before, probe.step);
+    const Object* object = next == nullptr ? nullptr : ObjectAt(*next, probe.step, probe.place);
     explains |= object != nullptr && ValueAt(*object, probe.place.path) == found;
-    return run;
+    return next;
   };
-  const std::optional<History> first = restart(reference_);
+  const RunRecord* first = restart(reference_);
   if (!first) return Trend::kSteady;
   const Trend trend = Follow(probe, *first, restart, kIdleRestarts - 1);
   return trend == Trend::kMovesOn && !explains ? Trend::kSteady : trend;
@@ -484,19 +475,18 @@ Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const Hist
 // Returns runs that reject one write up to `step` once: the target of the history's fault, one like
 // the write that failed in it, and the first of all. The first two may be the write that records
 // failures.
-std::vector<RunRequest> Bookkeeping::Rejections(const History& history, int64_t step) const {
+std::vector<RunRequest> Bookkeeping::Rejections(const RunRecord& run, int64_t step) const {
   std::vector<RunRequest> requests;
   const auto add = [&](const WriteTarget& target) {
-    RunRequest request = {.snapshot = reference_[0].request.snapshot,
-                          .fault = kRejectedWrite.At(BeforeWrite(target))};
-    request.fault.set_code(500);
-    request.fault.set_max_rejections(1);
+    RunRequest request = {.faults = {kRejectedWrite.At(BeforeWrite(target))}};
+    request.faults[0].set_code(500);
+    request.faults[0].set_max_rejections(1);
     if (target.step() <= step && !absl::c_linear_search(requests, request))
       requests.push_back(request);
   };
-  const Fault& first = history[0].request.fault;
+  const Fault& first = FirstFaultOf(run);
   if (ActionOf(first).fails_write) add(first.trigger().write());
-  if (const WriteRecord* failed = FirstFailedWrite(history)) {
+  if (const WriteRecord* failed = FirstFailedWrite(run)) {
     const auto alike = std::find_if(targets_.rbegin(), targets_.rend(), [&](const auto& target) {
       return target.step() <= step && IsAlike(target, *failed);
     });
@@ -507,41 +497,43 @@ std::vector<RunRequest> Bookkeeping::Rejections(const History& history, int64_t 
 }
 
 // Fails a write once and then twice in one process, which may count in its memory.
-Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const History& history) {
-  for (RunRequest request : Rejections(history, probe.step)) {
-    History first;
-    if (!alternatives_.Extend(request, first)) continue;
-    const auto reject_more = [&](const History&) -> std::optional<History> {
-      request.fault.set_max_rejections(request.fault.max_rejections() + 1);
-      History run;
-      return alternatives_.Extend(request, run) ? std::optional(run) : std::nullopt;
+Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const RunRecord& run) {
+  for (RunRequest request : Rejections(run, probe.step)) {
+    const RunRecord* first = alternatives_.Converging(request);
+    if (first == nullptr) continue;
+    const auto reject_more = [&](const RunRecord&) {
+      request.faults[0].set_max_rejections(request.faults[0].max_rejections() + 1);
+      return alternatives_.Converging(request);
     };
-    Trend trend = Follow(probe, first, reject_more, 1);
+    Trend trend = Follow(probe, *first, reject_more, 1);
     // The rejections may be over before a slow retry.
-    if (trend == Trend::kSteady) trend = AfterOwnFault(probe, first);
+    if (trend == Trend::kSteady) trend = AfterOwnFault(probe, *first);
     if (trend != Trend::kSteady) return trend;
   }
   return Trend::kSteady;
 }
 
 // Crashes the controller once it has stored the value, and restarts it with the same fault.
-Bookkeeping::Trend Bookkeeping::AfterOwnFault(const Probe& probe, const History& history) {
-  History first = history;
-  if (RunRequest request = history[0].request; ActionOf(request.fault).hides_success) {
+Bookkeeping::Trend Bookkeeping::AfterOwnFault(const Probe& probe, const RunRecord& run) {
+  const RunRecord* first = &run;
+  if (const Fault& fault = FirstFaultOf(run); ActionOf(fault).hides_success) {
     // A write that was stored is not made again.
-    request.fault = kLostRequest.At(BeforeWrite(request.fault.trigger().write()));
-    first.clear();
-    if (!alternatives_.Extend(request, first)) return Trend::kSteady;
+    first = alternatives_.Converging(
+        {.faults = {kLostRequest.At(BeforeWrite(fault.trigger().write()))}});
+    if (first == nullptr) return Trend::kSteady;
   }
-  const auto again = [&](const History& run) -> std::optional<History> {
-    const std::optional<Update> update = LastUpdateOf(probe.place, run, probe.step, snapshots_);
-    if (!update) return run;
-    History next = CrashAfter(update->write, {run.begin(), run.begin() + update->segment + 1});
-    const RunRequest request = {.snapshot = next.back().snapshot,
-                                .fault = RepetitionOf(next.back().request.fault)};
-    return alternatives_.Extend(request, next) ? std::optional(next) : std::nullopt;
+  const auto again = [&](const RunRecord& last) {
+    const std::optional<Update> update = LastUpdateOf(probe.place, last, probe.step, snapshots_);
+    if (!update) return &last;
+    // The faults that begin at this very write came too late to affect it.
+    Position before = PositionAfterWrite(last, update->write);
+    before.set_writes(before.writes() - 1);
+    const RunRequest request = RequestUpTo(last, before);
+    const Fault crash = kCrash.At(AfterWrite(TargetAt(last, update->write, snapshots_)));
+    return alternatives_.Converging(
+        With(With(request, {crash}), RepetitionOf(FaultOfLastProcess(request))));
   };
-  return Follow(probe, first, again, 1);
+  return Follow(probe, *first, again, 1);
 }
 
 bool Bookkeeping::MovesOn(const Difference& one, const Comparison& compared, Judge judge) {
@@ -549,20 +541,20 @@ bool Bookkeeping::MovesOn(const Difference& one, const Comparison& compared, Jud
   const std::optional<Versions> versions = VersionsOf(place.subject, compared);
   const bool has_moved = versions && HasMovedOn(&versions->expected, &versions->found, place.path);
   if (!has_moved || IsResult(*versions, place.path)) return false;
-  const History& history = compared.history;
+  const RunRecord& run = compared.run;
   Probe probe = {place, 0, judge};  // At the first step in which it has moved.
   while (probe.step < compared.stage.last &&
-         !HasMovedOn(ObjectAt(reference_, probe.step, place), ObjectAt(history, probe.step, place),
+         !HasMovedOn(ObjectAt(reference_, probe.step, place), ObjectAt(run, probe.step, place),
                      place.path)) {
     ++probe.step;
   }
-  if (ObjectAt(history, probe.step, place) == nullptr) return false;
+  if (ObjectAt(run, probe.step, place) == nullptr) return false;
   // The experiments that most histories share come first.
-  Trend trend = AfterIdleRestarts(probe, history);
+  Trend trend = AfterIdleRestarts(probe, run);
   // A fresh value is a process's identity only if a mere restart replaces it.
   if (one.kind == CheckKind::kReplaced) return trend == Trend::kMovesOn;
-  if (trend == Trend::kSteady) trend = AfterRejections(probe, history);
-  if (trend == Trend::kSteady) trend = AfterOwnFault(probe, history);
+  if (trend == Trend::kSteady) trend = AfterRejections(probe, run);
+  if (trend == Trend::kSteady) trend = AfterOwnFault(probe, run);
   return trend == Trend::kMovesOn;
 }
 
@@ -572,20 +564,21 @@ bool Bookkeeping::IsLastFailure(const Place& place, const Comparison& compared) 
   constexpr uint32_t kOtherCode = 403;  // Reads and writes can fail with it, and no client retries.
   const int64_t step = compared.stage.last;
   const auto value_after = [&](const RunRequest& request) -> std::string {
-    History run;
-    if (!alternatives_.Extend(request, run) || !IsHealthy(run)) return "";
-    const Object* object = ObjectAt(run, step, place);
+    const RunRecord* run = alternatives_.Converging(request);
+    if (run == nullptr || !IsHealthy(*run)) return "";
+    const Object* object = ObjectAt(*run, step, place);
     return object == nullptr ? "" : ValueAt(*object, place.path);
   };
-  std::vector<RunRequest> requests = Rejections(compared.history, step);
-  if (Fault read = compared.history.back().request.fault; ActionOf(read).fails_reads) {
+  std::vector<RunRequest> requests = Rejections(compared.run, step);
+  if (Fault read = FaultOfLastProcess(compared.run.request); ActionOf(read).fails_reads) {
     read.set_code(504);
-    requests.insert(requests.begin(), {.snapshot = reference_[0].request.snapshot, .fault = read});
+    *read.mutable_trigger() = AtStart();
+    requests.insert(requests.begin(), {.faults = {read}});
   }
   return absl::c_any_of(requests, [&](RunRequest request) {
     const std::string first = value_after(request);
     if (first.empty() || IsDated(first)) return !first.empty();
-    request.fault.set_code(kOtherCode);
+    request.faults[0].set_code(kOtherCode);
     const std::string second = value_after(request);
     return !second.empty() && second != first;
   });
@@ -593,7 +586,7 @@ bool Bookkeeping::IsLastFailure(const Place& place, const Comparison& compared) 
 
 bool Bookkeeping::IsCumulative(const Difference& one, const Comparison& compared, Judge judge) {
   const std::optional<Versions> versions = VersionsOf(one.object, compared);
-  if (!versions || !IsHealthy(compared.history)) return false;
+  if (!versions || !IsHealthy(compared.run)) return false;
   if (MovesOn(one, compared, judge)) return true;
   const std::optional<std::string> addition = AdditionAround(one, *versions);
   if (!addition) return false;

@@ -20,7 +20,7 @@ namespace try_ {
 
 // A converged stage of a history, and all of its differences from the reference run.
 struct Comparison {
-  const History& history;
+  const RunRecord& run;
   const Stage& stage;
   const Stage& expected;
   const Differences& differences;
@@ -32,13 +32,13 @@ Place PlaceOf(const Difference& one, const Differences& all);
 class Bookkeeping {
  public:
   // Returns the errors of an experiment. Those that Qualifier::kCumulative would excuse have it.
-  using Judge = absl::FunctionRef<Differences(const History&)>;
+  using Judge = absl::FunctionRef<Differences(const RunRecord&)>;
 
-  // `reference` is the whole reference run. The other arguments must outlive this object.
-  Bookkeeping(Segment reference, Alternatives& alternatives, SnapshotStore& snapshots)
-      : reference_{std::move(reference)}, alternatives_(alternatives), snapshots_(snapshots) {}
+  // The arguments must outlive this object.
+  Bookkeeping(const RunRecord& reference, Alternatives& alternatives, SnapshotStore& snapshots)
+      : reference_(reference), alternatives_(alternatives), snapshots_(snapshots) {}
 
-  // Sets the runs from the initial snapshot in which watches lag, and nothing else goes wrong.
+  // Sets the runs in which watches lag, and nothing else goes wrong.
   void set_lagging_runs(std::vector<RunRequest> runs) { lagging_runs_ = std::move(runs); }
 
   // Sets the controller's writes in the reference run that a fault can hit, in order.
@@ -56,8 +56,8 @@ class Bookkeeping {
 
  private:
   enum class Trend : uint8_t { kSteady, kMovesOn, kHarmful };
-  // Returns the history with one more fault, or nothing if that does not converge.
-  using Repeat = absl::FunctionRef<std::optional<History>(const History&)>;
+  // Returns the run with one more fault, or null if that does not converge.
+  using Repeat = absl::FunctionRef<const RunRecord*(const RunRecord&)>;
 
   // The place that a series of experiments is about, at the convergence point after `step`.
   struct Probe {
@@ -70,20 +70,20 @@ class Bookkeeping {
   bool IsCopyOfVersion(const Difference& one, const Comparison& compared);
   bool IsLog(const Place& place, const Comparison& compared);
   bool IsLastSighting(const Place& place, const Comparison& compared);
-  std::vector<History> CoarserRuns(const Place& place, const Comparison& compared);
+  std::vector<const RunRecord*> CoarserRuns(const Place& place, const Comparison& compared);
 
   bool MovesOn(const Difference& one, const Comparison& compared, Judge judge);
   bool IsLastFailure(const Place& place, const Comparison& compared);
-  std::vector<RunRequest> Rejections(const History& history, int64_t step) const;
-  Trend AfterIdleRestarts(const Probe& probe, const History& history);
-  Trend AfterRejections(const Probe& probe, const History& history);
-  Trend AfterOwnFault(const Probe& probe, const History& history);
-  Trend Follow(const Probe& probe, const History& first, Repeat repeat, int repetitions);
+  std::vector<RunRequest> Rejections(const RunRecord& run, int64_t step) const;
+  Trend AfterIdleRestarts(const Probe& probe, const RunRecord& run);
+  Trend AfterRejections(const Probe& probe, const RunRecord& run);
+  Trend AfterOwnFault(const Probe& probe, const RunRecord& run);
+  Trend Follow(const Probe& probe, const RunRecord& first, Repeat repeat, int repetitions);
 
-  const Object* ObjectAt(const History& history, int64_t step, const Place& place);
-  bool IsHealthy(const History& history) const;
+  const Object* ObjectAt(const RunRecord& run, int64_t step, const Place& place);
+  bool IsHealthy(const RunRecord& run) const;
 
-  const History reference_;
+  const RunRecord& reference_;
   Alternatives& alternatives_;
   SnapshotStore& snapshots_;
   std::vector<RunRequest> lagging_runs_;

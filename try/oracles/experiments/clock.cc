@@ -26,20 +26,18 @@ std::set<std::pair<Place, int64_t>> PendingTimesOf(const Stage& stage) {
 }  // namespace
 
 void ClockExperiments::Qualify(const Stage& expected, const Stage& found, Difference& one) const {
-  const auto stage_of = [&](const History& run) { return PartOf(tracer.TraceOf(run), found); };
+  const auto stage_of = [&](const RunRecord& run) { return PartOf(tracer.TraceOf(run), found); };
   const auto differ = [&](const Stage& usual, const Stage& other) {
     const int64_t horizon_ms = int64_t{horizon_seconds} * 1000;
     return FindAlike(CompareFutureTimes(usual, other, horizon_ms, snapshots), one) != nullptr;
   };
   const auto starting_after = [&](uint32_t seconds) -> std::optional<Stage> {
-    History run;
-    const RunRequest request = {.snapshot = reference.request.snapshot, .skipped_seconds = seconds};
-    return alternatives.Extend(request, run) ? stage_of(run) : std::nullopt;
+    const RunRecord* run = alternatives.Converging({.skipped_seconds = seconds});
+    return run != nullptr ? stage_of(*run) : std::nullopt;
   };
   // A digest of the clock may look like a Unix time.
   std::vector<std::optional<Stage>> others = {starting_after(kSkippedSeconds)};
-  for (const History& run : alternatives.Orders(*reference.record).histories)
-    others.push_back(stage_of(run));
+  for (const RunRecord* run : alternatives.Orders(reference).runs) others.push_back(stage_of(*run));
   if (absl::c_any_of(others,
                      [&](const auto& other) { return other && differ(expected, *other); })) {
     one.when.insert(Qualifier::kVaries);
@@ -56,23 +54,21 @@ void ClockExperiments::Qualify(const Stage& expected, const Stage& found, Differ
 Differences ClockExperiments::TimesMovedByRestart(size_t steps_max) const {
   Differences all;
   size_t examined = 0;
-  for (const Stage& stage : tracer.TraceOf({reference})) {
+  for (const Stage& stage : tracer.TraceOf(reference)) {
     const auto pending = PendingTimesOf(stage);
     if (stage.converged == nullptr || pending.empty()) continue;
     if (examined++ == steps_max) break;
-    const int32_t last_step = EarlyEndFor(stage.last, reference.record->converged.back().step());
-    History restarted = {reference};
-    if (!CutAfter(stage.last, restarted) ||
-        !alternatives.Extend({.snapshot = restarted[0].snapshot,
-                              .skipped_seconds = kSkippedSeconds,
-                              .last_step = last_step},
-                             restarted))
-      continue;
-    const std::optional<Stage> after = PartOf(tracer.TraceOf(restarted), stage);
+    RunRequest request = CrashAfterStep(stage.last, reference).value();
+    request.faults.back().set_seconds(kSkippedSeconds);
+    request.last_step = EarlyEndFor(stage.last, reference.converged.back().step());
+    const RunRecord* restarted = alternatives.Converging(request);
+    if (restarted == nullptr) continue;
+    const std::optional<Stage> after = PartOf(tracer.TraceOf(*restarted), stage);
     Differences moved = after ? MovedTimes(stage, *after) : Differences();
     std::erase_if(moved, [&](const Difference& one) { return FindAlike(all, one) != nullptr; });
     if (moved.empty()) continue;
-    const auto longer = alternatives.StayingIn(stage.last, horizon_seconds, *reference.record);
+    const auto longer =
+        alternatives.StayingIn(stage.last, horizon_seconds + kSkippedSeconds, reference);
     const std::optional<Stage> waited =
         longer ? PartOf(tracer.TraceOf(*longer), stage) : std::nullopt;
     if (!waited) continue;

@@ -17,7 +17,7 @@ namespace try_ {
 
 // It refers to its members, and executes runs.
 struct ClockExperiments {
-  const Segment& reference;  // The whole reference run.
+  const RunRecord& reference;
   uint32_t horizon_seconds;
   Alternatives& alternatives;
   Tracer& tracer;

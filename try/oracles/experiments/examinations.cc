@@ -4,16 +4,16 @@
 
 namespace try_ {
 
-Examinations::Examinations(const Segment& reference, uint32_t horizon_seconds, Runner& runner,
+Examinations::Examinations(const RunRecord& reference, uint32_t horizon_seconds, Runner& runner,
                            SnapshotStore& snapshots)
     : reference_(reference),
       horizon_seconds_(horizon_seconds),
       snapshots_(snapshots),
-      usual_{.alternatives = {runner, reference.request.snapshot}} {}
+      usual_{.alternatives = Alternatives(runner)} {}
 
 void Examinations::Limit(size_t steps_max, Runner& unlimited) {
   usual_.steps_max = steps_max;
-  unlimited_.emplace(Examination{.alternatives = {unlimited, reference_.request.snapshot}});
+  unlimited_.emplace(Examination{.alternatives = Alternatives(unlimited)});
 }
 
 const StepFindings& Examinations::StepsIn(Examination& one) {
@@ -26,8 +26,9 @@ const StepFindings& Examinations::StepsIn(Examination& one) {
 
 const DeletionFindings& Examinations::DeletionsIn(Examination& one) {
   if (!one.deletions) {
-    one.deletions = ExamineDeletions(StepsIn(one).restarted.value_or(History{reference_}),
-                                     one.steps_max, one.alternatives, snapshots_);
+    const RunRecord* restarted = StepsIn(one).restarted;
+    one.deletions = ExamineDeletions(restarted != nullptr ? *restarted : reference_, one.steps_max,
+                                     one.alternatives, snapshots_);
   }
   return *one.deletions;
 }

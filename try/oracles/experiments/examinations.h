@@ -17,8 +17,8 @@ namespace try_ {
 
 class Examinations {
  public:
-  // `reference` is the whole reference run. It, `runner` and `snapshots` must outlive this object.
-  Examinations(const Segment& reference, uint32_t horizon_seconds, Runner& runner,
+  // The arguments must outlive this object.
+  Examinations(const RunRecord& reference, uint32_t horizon_seconds, Runner& runner,
                SnapshotStore& snapshots);
 
   // Lets each kind of experiment examine only `steps_max` steps. The findings also excuse
@@ -45,7 +45,7 @@ class Examinations {
   const StepFindings& StepsIn(Examination& one);
   const DeletionFindings& DeletionsIn(Examination& one);
 
-  const Segment& reference_;
+  const RunRecord& reference_;
   const uint32_t horizon_seconds_;
   SnapshotStore& snapshots_;
   Examination usual_;

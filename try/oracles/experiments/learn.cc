@@ -15,12 +15,10 @@ namespace {
 constexpr Source kSources[] = {Source::kEntropy, Source::kClock, Source::kVersions};
 
 // Returns the first or second variation of one input.
-RunRequest Variation(const std::string& start, Source source, uint32_t number) {
-  if (source == Source::kClock)
-    return {.snapshot = start, .skipped_seconds = number * kSkippedSeconds};
-  if (source == Source::kVersions)
-    return {.snapshot = start, .skipped_versions = number * kSkippedVersions};
-  return number == 1 ? RunWithoutShortcuts(start) : RunRequest{.snapshot = start, .seed = number};
+RunRequest Variation(Source source, uint32_t number) {
+  if (source == Source::kClock) return {.skipped_seconds = number * kSkippedSeconds};
+  if (source == Source::kVersions) return {.skipped_versions = number * kSkippedVersions};
+  return number == 1 ? RunWithoutShortcuts() : RunRequest{.seed = number};
 }
 
 // Each layer needs the previous one to match objects and fields across runs.
@@ -82,12 +80,12 @@ bool DifferInWords(const Texts& one, const Texts& other) {
 }
 
 // Executes the second variation only if the first one makes a difference.
-void Learn(const RunRecord& reference, const std::string& start, Source source, Layer layer,
-           Runner& runner, SnapshotStore& snapshots) {
+void Learn(const RunRecord& reference, Source source, Layer layer, Runner& runner,
+           SnapshotStore& snapshots) {
   std::vector<Sample> samples = {SampleOf(reference, layer, snapshots)};
   Mask mask;
   for (const uint32_t number : {1, 2}) {
-    const RunRecord* run = runner.Run(Variation(start, source, number));
+    const RunRecord* run = runner.Run(Variation(source, number));
     if (run == nullptr || run->end != RunRecord::End::kConverged) return;
     samples.push_back(SampleOf(*run, layer, snapshots));
     mask = snapshots.mask();
@@ -160,25 +158,24 @@ void LearnPeriodicFields(const Snapshot& before, const Snapshot& after, Mask& ma
 
 }  // namespace
 
-void PrefetchExperiments(const std::string& start, Runner& runner) {
-  for (const Source source : kSources) runner.Prefetch(Variation(start, source, 1), 0);
+void PrefetchExperiments(Runner& runner) {
+  for (const Source source : kSources) runner.Prefetch(Variation(source, 1), 0);
 }
 
-void LearnMask(const RunRecord& reference, const std::string& start, Runner& runner,
-               SnapshotStore& snapshots) {
-  const RunRecord* other = runner.Run(Variation(start, Source::kEntropy, 1));
-  const RunRecord* later = runner.Run(Variation(start, Source::kClock, 1));
+void LearnMask(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots) {
+  const RunRecord* other = runner.Run(Variation(Source::kEntropy, 1));
+  const RunRecord* later = runner.Run(Variation(Source::kClock, 1));
   if (other == nullptr || later == nullptr) return;
   snapshots.Get(reference.snapshot);  // Shows the kinds.
   Mask mask;
   LearnPeriodicObjects(reference, *later, snapshots, mask);
   snapshots.SetMask(mask);
   for (const Layer layer : {Layer::kNames, Layer::kKeys, Layer::kValues}) {
-    for (const Source source : kSources) Learn(reference, start, source, layer, runner, snapshots);
+    for (const Source source : kSources) Learn(reference, source, layer, runner, snapshots);
   }
   mask = snapshots.mask();
   for (const RunRecord* run : {&reference, other}) {
-    const Snapshot* before = &snapshots.Get(start);
+    const Snapshot* before = &snapshots.Get(reference.initial_snapshot());
     for (const WriteRecord& write : run->writes) {
       if (write.snapshot().empty()) continue;
       const Snapshot& after = snapshots.Get(write.snapshot());

@@ -15,16 +15,13 @@ namespace try_ {
 inline constexpr uint32_t kSkippedSeconds = 67, kSkippedVersions = 1111;
 
 // Returns the first variation of the reference run. It has other entropy, and takes no shortcuts.
-inline RunRequest RunWithoutShortcuts(const std::string& start) {
-  return {.snapshot = start, .seed = 1, .shortcuts = Shortcuts::kNone};
-}
+inline RunRequest RunWithoutShortcuts() { return {.seed = 1, .shortcuts = Shortcuts::kNone}; }
 
-void PrefetchExperiments(const std::string& start, Runner& runner);
+void PrefetchExperiments(Runner& runner);
 
-// Executes the experiments and sets the mask of `snapshots`. `start` is the ID of the initial
-// snapshot. A part is masked only if it takes three values in three runs; otherwise it is a choice.
-void LearnMask(const RunRecord& reference, const std::string& start, Runner& runner,
-               SnapshotStore& snapshots);
+// Executes the experiments and sets the mask of `snapshots`. A part is masked only if it takes
+// three values in three runs; otherwise it is a choice.
+void LearnMask(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots);
 
 }  // namespace try_
 

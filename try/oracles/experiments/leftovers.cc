@@ -10,6 +10,7 @@
 #include "try/oracles/checks/state.h"
 #include "try/oracles/reference/readiness.h"
 #include "try/state/entries.h"
+#include "try/state/positions.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -76,22 +77,21 @@ struct Deletion {
 
 class DeletionExaminer {
  public:
-  DeletionExaminer(const History& usual, Alternatives& alternatives, SnapshotStore& snapshots)
+  DeletionExaminer(const RunRecord& usual, Alternatives& alternatives, SnapshotStore& snapshots)
       : usual_(usual), alternatives_(alternatives), snapshots_(snapshots) {
-    for (const Segment& segment : usual) {
-      for (size_t at = 0; at < segment.writes; ++at) {
-        const WriteRecord& write = segment.record->writes[at];
-        if (write.snapshot().empty() || (!write.changed() && write.by() != WriteRecord::USER))
-          continue;
-        writes_.push_back({write, snapshots.Get(StateBefore(segment, at)),
-                           snapshots.Get(write.snapshot()),
-                           &segment == &usual[0] ? std::optional(at) : std::nullopt});
-      }
-      for (size_t at = 0; at < segment.converged; ++at) {
-        const protocol::Converged& point = segment.record->converged[at];
-        const auto& views = segment.record->observations.views();
-        if (const int view = point.view(); view < views.size()) views_[point.step()] = &views[view];
-      }
+    const size_t usual_writes = WritesUntilRestart(usual, 0);
+    for (size_t at = 0; at < usual.writes.size(); ++at) {
+      const WriteRecord& write = usual.writes[at];
+      if (write.snapshot().empty() || (!write.changed() && write.by() != WriteRecord::USER))
+        continue;
+      const bool is_of_reference = usual.request.faults.empty() || at < usual_writes;
+      writes_.push_back({write, snapshots.Get(StateBefore(usual, at)),
+                         snapshots.Get(write.snapshot()),
+                         is_of_reference ? std::optional(at) : std::nullopt});
+    }
+    const auto& views = usual.observations.views();
+    for (const protocol::Converged& point : usual.converged) {
+      if (const int view = point.view(); view < views.size()) views_[point.step()] = &views[view];
     }
   }
 
@@ -168,7 +168,7 @@ class DeletionExaminer {
       const bool has_request = HasRequest(earlier, [](const ObservedWrite&) { return true; });
       if (has_request && !HasRequest(earlier, is_needed)) omitted.push_back(earlier);
     }
-    const std::optional<History> run =
+    const RunRecord* run =
         alternatives_.StartedAfter(step, omitted, EarlyEndFor(step, views_.rbegin()->first));
     return run ? StateAfter(step, *run, snapshots_) : nullptr;
   }
@@ -272,7 +272,7 @@ class DeletionExaminer {
     }
   }
 
-  const History& usual_;
+  const RunRecord& usual_;
   Alternatives& alternatives_;
   SnapshotStore& snapshots_;
   std::vector<ObservedWrite> writes_;  // The user's, and those that change something.
@@ -306,7 +306,7 @@ bool Leftovers::Explain(const Difference& one, const Stage& expected, const Stag
   return !changed.empty() && absl::c_includes(parts.at(one.object), changed);
 }
 
-DeletionFindings ExamineDeletions(const History& usual, size_t steps_max,
+DeletionFindings ExamineDeletions(const RunRecord& usual, size_t steps_max,
                                   Alternatives& alternatives, SnapshotStore& snapshots) {
   return DeletionExaminer(usual, alternatives, snapshots).Examine(steps_max);
 }

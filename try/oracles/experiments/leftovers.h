@@ -50,7 +50,7 @@ struct DeletionFindings {
 
 // Executes other runs for at most `steps_max` steps. `usual` is the reference run, with the
 // restarts that its steps need.
-DeletionFindings ExamineDeletions(const History& usual, size_t steps_max,
+DeletionFindings ExamineDeletions(const RunRecord& usual, size_t steps_max,
                                   Alternatives& alternatives, SnapshotStore& snapshots);
 
 // Returns a sort key for a kLeftover, which is lowest for the gravest.

@@ -16,20 +16,21 @@
 
 namespace try_ {
 
-// Histories that show how else a stage may end.
+// Runs that show how else a stage may end.
 struct Permitted {
   Qualifier when;  // For a difference that one of them lacks.
-  std::vector<History> histories = {};
-  // A run without the transition that `histories` make. They execute the controller under test, so
+  std::vector<const RunRecord*> runs = {};
+  // A run without the transition that `runs` make. They execute the controller under test, so
   // they prove nothing where it agrees with the reference run.
-  std::optional<History> anchor = {};
+  const RunRecord* anchor = nullptr;
 };
 
-// Ends the last run at its convergence point after `step`, and returns whether it has one.
-bool CutAfter(int64_t step, History& history);
+// Returns the request that repeats `run` and crashes the controller at its convergence point after
+// `step`, if it has one since its last start.
+std::optional<RunRequest> CrashAfterStep(int64_t step, const RunRecord& run);
 
 // Returns the state at the last convergence point of the step, or null.
-const Snapshot* StateAfter(int64_t step, const History& history, SnapshotStore& snapshots);
+const Snapshot* StateAfter(int64_t step, const RunRecord& run, SnapshotStore& snapshots);
 
 // Returns RunRequest::last_step for an experiment on `step` in a workload that has `steps`. Whole
 // runs would take a time that is quadratic in the steps, but the oracles can reuse them. So a run
@@ -38,20 +39,20 @@ int32_t EarlyEndFor(int64_t step, int64_t steps);
 
 class Alternatives {
  public:
-  // `start` is the ID of the initial snapshot. `runner` must outlive this object.
-  Alternatives(Runner& runner, std::string start) : runner_(runner), start_(std::move(start)) {}
+  // `runner` must outlive this object. The functions that return a run return null without one.
+  explicit Alternatives(Runner& runner) : runner_(runner) {}
 
-  // If `history` has early steps up to `step`: runs in which the controller is down throughout
+  // If `run` has early steps up to `step`: runs in which the controller is down throughout
   // them. The anchor is a fresh install, in which it first starts after `step`.
   Permitted SkippedSteps(const Trace& trace, int64_t step);
 
-  // If `history` is an upgrade: the old version, which is also the anchor, and upgrades at the
+  // If `run` is an upgrade: the old version, which is also the anchor, and upgrades at the
   // convergence points before and after its own.
-  Permitted Upgrades(const History& history);
+  Permitted Upgrades(const RunRecord& run);
 
-  // If `history` still changes in `step` at a time when `reference` has left it: a run that stays
+  // If `run` still changes in `step` at a time when `reference` has left it: a run that stays
   // in the step until then. Both pass the same deadlines, such as a time to live.
-  Permitted LongerRun(const History& history, int64_t step, const RunRecord& reference);
+  Permitted LongerRun(const RunRecord& run, int64_t step, const RunRecord& reference);
 
   // The runs with other orders and entropy that are as healthy as `reference`.
   Permitted Orders(const RunRecord& reference);
@@ -62,32 +63,31 @@ class Alternatives {
                       const RunRecord& reference);
 
   // A run in which the controller first starts after `step`. The steps in `omitted` do nothing.
-  std::optional<History> StartedAfter(int64_t step, const std::vector<int32_t>& omitted,
-                                      int32_t last_step = 0);
+  const RunRecord* StartedAfter(int64_t step, const std::vector<int32_t>& omitted,
+                                int32_t last_step = 0);
 
   // The same, if it is as healthy as `reference`.
-  std::optional<History> CreatedDirectly(int64_t step, const std::vector<int32_t>& omitted,
-                                         const RunRecord& reference);
+  const RunRecord* CreatedDirectly(int64_t step, const std::vector<int32_t>& omitted,
+                                   const RunRecord& reference);
 
   // A run without faults in which these steps do nothing, if it is as healthy as `reference`.
-  std::optional<History> Omitting(const std::vector<int32_t>& steps, const RunRecord& reference);
+  const RunRecord* Omitting(const std::vector<int32_t>& steps, const RunRecord& reference);
 
-  // `history` up to its convergence point after `step`, and then a restart.
-  std::optional<History> Restarted(History history, int64_t step);
+  // `run` up to its convergence point after `step`, and then a restart.
+  const RunRecord* Restarted(const RunRecord& run, int64_t step);
 
   // A run that stays in `step` for `seconds` longer than `reference`.
-  std::optional<History> StayingIn(int64_t step, uint32_t seconds, const RunRecord& reference);
+  const RunRecord* StayingIn(int64_t step, uint32_t seconds, const RunRecord& reference);
 
-  // Appends a whole run to `history`, and returns whether it converges.
-  bool Extend(RunRequest request, History& history);
+  // The run of `request`, if it converges and each of its faults begins.
+  const RunRecord* Converging(const RunRequest& request);
 
  private:
   using StepRanges = std::vector<std::pair<int64_t, int64_t>>;  // First and last step.
 
-  std::optional<History> Coalesce(const StepRanges& ranges);
+  const RunRecord* Coalesce(const StepRanges& ranges);
 
   Runner& runner_;
-  const std::string start_;
 };
 
 }  // namespace try_

@@ -93,21 +93,19 @@ Entries Without(const Entries& all, const Entries& some) {
   return rest;
 }
 
-std::vector<Update> UpdatesOf(const Subject& subject, const History& history, int64_t step,
+std::vector<Update> UpdatesOf(const Subject& subject, const RunRecord& run, int64_t step,
                               SnapshotStore& snapshots) {
   std::vector<Update> updates;
-  const Object* object = snapshots.Get(history[0].request.snapshot).Find(subject);
-  for (size_t segment = 0; segment < history.size(); ++segment) {
-    for (size_t i = 0; i < history[segment].writes; ++i) {
-      const WriteRecord& write = history[segment].record->writes[i];
-      if (write.step() > step) return updates;
-      if (write.snapshot().empty()) continue;
-      const Snapshot& state = snapshots.Get(write.snapshot());
-      const Object* before = std::exchange(object, state.Find(subject));
-      if (object == nullptr || object == before || write.by() != WriteRecord::CONTROLLER) continue;
-      const bool is_new = before == nullptr || before->uid != object->uid;
-      updates.push_back({is_new ? nullptr : before, object, &state, segment, i});
-    }
+  const Object* object = snapshots.Get(run.initial_snapshot()).Find(subject);
+  for (size_t i = 0; i < run.writes.size(); ++i) {
+    const WriteRecord& write = run.writes[i];
+    if (write.step() > step) return updates;
+    if (write.snapshot().empty()) continue;
+    const Snapshot& state = snapshots.Get(write.snapshot());
+    const Object* before = std::exchange(object, state.Find(subject));
+    if (object == nullptr || object == before || write.by() != WriteRecord::CONTROLLER) continue;
+    const bool is_new = before == nullptr || before->uid != object->uid;
+    updates.push_back({is_new ? nullptr : before, object, &state, i});
   }
   return updates;
 }

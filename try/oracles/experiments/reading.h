@@ -42,11 +42,11 @@ struct Update {
   const Object* before;  // Null if it creates the object.
   const Object* after;
   const Snapshot* state;  // After it.
-  size_t segment, write;  // Indexes into the history.
+  size_t write;           // Its index.
 };
 
 // Returns the updates of `subject` up to the end of `step`, in order.
-std::vector<Update> UpdatesOf(const Subject& subject, const History& history, int64_t step,
+std::vector<Update> UpdatesOf(const Subject& subject, const RunRecord& run, int64_t step,
                               SnapshotStore& snapshots);
 
 }  // namespace try_

@@ -26,17 +26,16 @@ namespace try_ {
 
 struct StepFindings {
   Differences differences;
-  // The run with a restart after each step that needs one. Unset if none does.
-  std::optional<History> restarted;
+  // The run with a restart after each step that needs one. Null if none does.
+  const RunRecord* restarted = nullptr;
   std::set<Place> traces;  // The fields that an edit sets, and that a direct creation lacks.
   std::vector<int64_t> uncompared_steps;  // Edits for which no direct creation works.
   std::vector<std::string> notes;         // What else could not be judged.
   std::optional<int64_t> first_omitted;   // The first step beyond the limit.
 };
 
-// Executes other runs for at most `steps_max` steps. `reference` is the whole reference run, which
-// has converged.
-StepFindings ExamineSteps(const Segment& reference, uint32_t horizon_seconds, size_t steps_max,
+// Executes other runs for at most `steps_max` steps. `reference` has converged.
+StepFindings ExamineSteps(const RunRecord& reference, uint32_t horizon_seconds, size_t steps_max,
                           Alternatives& alternatives, SnapshotStore& snapshots);
 
 }  // namespace try_

@@ -20,11 +20,11 @@ Texts FinalizersOf(const Object* object) {
 }
 
 // Returns the object's finalizers that a write of the controller has added.
-Texts OwnFinalizersOf(const Object& object, const Segment& run, SnapshotStore& snapshots) {
+Texts OwnFinalizersOf(const Object& object, const RunRecord& run, SnapshotStore& snapshots) {
   const Texts remaining = FinalizersOf(&object);
   Texts own;
-  for (size_t at = 0; at < run.writes; ++at) {
-    const WriteRecord& write = run.record->writes[at];
+  for (size_t at = 0; at < run.writes.size(); ++at) {
+    const WriteRecord& write = run.writes[at];
     if (write.by() != WriteRecord::CONTROLLER || !write.changed() || write.name() != object.name)
       continue;
     const Texts before = FinalizersOf(snapshots.Get(StateBefore(run, at)).FindUid(object.uid));
@@ -80,16 +80,15 @@ std::string ErrorSince(int64_t step, const RunRecord& run) {
 
 }  // namespace
 
-StuckDeletions StuckDeletionsIn(const Segment& run, const std::string& service_account,
+StuckDeletions StuckDeletionsIn(const RunRecord& record, const std::string& service_account,
                                 SnapshotStore& snapshots) {
-  const RunRecord& record = *run.record;
   if (record.converged.empty() || record.observations.views().empty()) return {};
   const Snapshot& end = snapshots.Get(record.converged.back().snapshot());
   StuckDeletions stuck;
   for (const auto& [subject, object] : end.objects) {
     if (!object->is_deleting || MayBeInUse(*object, *record.observations.views().rbegin()))
       continue;
-    const Texts own = OwnFinalizersOf(*object, run, snapshots);
+    const Texts own = OwnFinalizersOf(*object, record, snapshots);
     if (own.empty()) continue;
     const auto first =
         absl::c_find_if(record.converged, [&, &uid = object->uid](const auto& point) {
@@ -103,7 +102,8 @@ StuckDeletions StuckDeletionsIn(const Segment& run, const std::string& service_a
                      .text = absl::StrCat("finalizers [", absl::StrJoin(own, ", "), "]",
                                           error.empty() ? "" : "; ", error)});
   }
-  if (stuck.empty() || IsUninstalled(service_account, snapshots.Get(run.request.snapshot), end))
+  if (stuck.empty() ||
+      IsUninstalled(service_account, snapshots.Get(record.initial_snapshot()), end))
     return {};
   absl::c_stable_sort(stuck, [](const auto& a, const auto& b) { return a.step < b.step; });
   return stuck;

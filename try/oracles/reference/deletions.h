@@ -31,7 +31,7 @@ using StuckDeletions = std::vector<StuckDeletion>;
 // controller has added. The earliest comes first. It omits an input that a resource may still use.
 // There are none if the workload has removed the controller or its permissions. `service_account`
 // is as in protocol::Opened.
-StuckDeletions StuckDeletionsIn(const Segment& run, const std::string& service_account,
+StuckDeletions StuckDeletionsIn(const RunRecord& run, const std::string& service_account,
                                 SnapshotStore& snapshots);
 
 // Returns the part of a converged run from which to judge its health before `step`.

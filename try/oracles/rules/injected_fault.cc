@@ -10,8 +10,7 @@ namespace try_ {
 namespace {
 
 std::string BroadestKindOf(const InjectedFault& injected) {
-  if (injected.is_upgrade) return kUpgrade;
-  return ActionOf(injected.fault).stops_controller ? kCrash.name : injected.fault.action();
+  return injected.fault.action() == kShutdown.name ? kCrash.name : injected.fault.action();
 }
 
 // Tells the stops that follow no write apart.
@@ -29,8 +28,8 @@ std::optional<Subject> ObjectOf(const Fault& fault) {
 
 bool FitsKind(const config::FaultMatch& match, const InjectedFault& injected) {
   return absl::c_any_of(match.kind(), [&](const std::string& name) {
-    return name == BroadestKindOf(injected) ||
-           (!injected.is_upgrade && NamesAction(name, ActionOf(injected.fault)));
+    return name == BroadestKindOf(injected) || (injected.fault.action() != kUpgrade.name &&
+                                                NamesAction(name, ActionOf(injected.fault)));
   });
 }
 

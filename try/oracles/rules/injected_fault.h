@@ -1,4 +1,4 @@
-// The facts about a fault of a history, which rules match and which identify a trigger.
+// The facts about a fault of a run, which rules match and which identify a trigger.
 
 #ifndef TRY_ORACLES_RULES_INJECTED_FAULT_H_
 #define TRY_ORACLES_RULES_INJECTED_FAULT_H_
@@ -16,14 +16,14 @@ struct InjectedFault {
   // Its trigger has a write only if the fault is about that write. A crash or a shutdown has the
   // last write before it that no built-in controller has made.
   Fault fault;
-  bool is_upgrade = false;  // The crash is that of the old version.
+  std::string holder = {};  // The action that has held up the controller for an early step.
   // The name of the last workload step that precedes it or that it applies; see
   // config::StepNamesOf.
   std::string in_step = {};
   std::string sets = {};  // The first word that its write sets in a status: "status.phase=Copying".
   std::vector<WriteTarget> failed_writes = {};  // A fault that lasts may hit more than its trigger.
 };
-using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
+using InjectedFaults = std::vector<InjectedFault>;  // Of one run, in order.
 
 // Returns whether one of `faults` fits `match`.
 bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
