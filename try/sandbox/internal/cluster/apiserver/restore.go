@@ -17,21 +17,6 @@ func IsAllocator(key string) bool { return ResourceOfKey(key) == "ranges" }
 // Restore replaces the stored state and discards its history. It returns once the server's caches
 // reflect the new state. No client may be active.
 func (s *Server) Restore(contents storage.Contents, revision int64) error {
-	return s.replace(contents, func(contents storage.Contents) error {
-		if err := s.evictOwnWrites(); err != nil {
-			return err
-		}
-		s.Storage.Reset(contents, revision)
-		return nil
-	})
-}
-
-// Advance is like Restore for a later state. Clients can still list and watch from the current one.
-func (s *Server) Advance(contents storage.Contents, revision int64) error {
-	return s.replace(contents, func(contents storage.Contents) error { return s.Storage.Advance(contents, revision) })
-}
-
-func (s *Server) replace(contents storage.Contents, write func(storage.Contents) error) error {
 	// While its informers disagree, the server's own controllers would repair the new state, for
 	// example by deleting the IPAddress of a Service that they have not seen yet.
 	s.Storage.SetReadOnly(true)
@@ -44,9 +29,10 @@ func (s *Server) replace(contents storage.Contents, write func(storage.Contents)
 			contents[key] = &mvccpb.KeyValue{Key: entry.Key, Value: entry.Value, ModRevision: s.Storage.InternalRevision()}
 		}
 	}
-	if err := write(contents); err != nil {
+	if err := s.evictOwnWrites(); err != nil {
 		return err
 	}
+	s.Storage.Reset(contents, revision)
 	return s.syncSince(before)
 }
 

@@ -33,7 +33,7 @@ func (c *Cluster) awaitsManager() bool { return c.config.Manager != nil && c.con
 
 // stepReal performs and records the oldest write of kube-controller-manager. It returns nil if there is none.
 func (r *Run) stepReal() *controllers.Act {
-	if r.config.IsOver() {
+	if r.config.IsHeld() {
 		return nil
 	}
 	writes, err := r.cluster.realWrites()
@@ -74,4 +74,5 @@ func (r *Run) performReal(write *manager.Write) {
 	if w.Changed {
 		r.livelocks.performed(write.Act)
 	}
+	r.config.AfterWrite(w)
 }

@@ -37,10 +37,14 @@ type RunConfig struct {
 	PodPeriod time.Duration
 	// Record completes a write, sets its Changed field and refreshes the Store.
 	Record func(*protocol.WriteRecord)
+	// AfterWrite follows Record once the action is complete, so it may write or perform further actions.
+	AfterWrite func(*protocol.WriteRecord)
 	// SetBlockedWrites receives the actions that are still needed, and whose last attempt has failed.
 	SetBlockedWrites func([]*protocol.BlockedWrite)
 	Fail             func(error) // ends the run
 	IsOver           func() bool
+	// IsHeld reports whether no action may begin for now. It must hold if IsOver does.
+	IsHeld func() bool
 }
 
 // Run is the state of the built-in controllers in one run.
@@ -58,6 +62,7 @@ type Run struct {
 	// realRejections has the writes of kube-controller-manager that have failed since the last relevant change.
 	realRejections refusals
 	isInDowntime   bool
+	prunesJobs     bool
 	hasRetriedAll  bool // see RetryBeforeConvergence
 }
 
@@ -91,6 +96,12 @@ func (r *Run) SetFaults(faults controllers.Faults) {
 	r.Unblock()
 }
 
+// SetPruning starts or stops the deletion of finished Jobs, whatever other faults there are.
+func (r *Run) SetPruning(prunesJobs bool) {
+	r.prunesJobs = prunesJobs
+	r.SetFaults(r.faults)
+}
+
 // Inject performs and records the request of a fault. If the API server refuses the request, it records nothing
 // and returns the server's message.
 func (r *Run) Inject(act *controllers.Act) (refusal string) {
@@ -107,6 +118,7 @@ func (r *Run) Inject(act *controllers.Act) (refusal string) {
 	w := recordOf(act, code)
 	w.Faulted = true
 	r.record(w)
+	r.config.AfterWrite(w)
 	return ""
 }
 
@@ -123,8 +135,8 @@ func (r *Run) Deadline() time.Time {
 }
 
 // Unblock follows each event after which a failed action may succeed, such as a relevant change. No back-off
-// then lasts longer than a Pod's period. A longer one would make the timing of the reaction depend on when the
-// last crash has reset it.
+// then lasts longer than a Pod's period. A longer one would make the timing of the reaction depend on how long
+// a fault has delayed that event.
 func (r *Run) Unblock() {
 	r.hasRetriedAll = false
 	clear(r.realRejections)
@@ -191,6 +203,7 @@ func (r *Run) isImitationPending() bool {
 func (r *Run) Options() controllers.Options {
 	options := r.cluster.optionsFor(r.config.PodPeriod)
 	options.Faults = r.faults
+	options.PruneJobs = r.prunesJobs
 	options.Postponed = r.refusals.postponed(options.Now)
 	options.StartsPrograms = true
 	return options
@@ -261,7 +274,7 @@ func (r *Run) Drain() {
 // Finish is like Drain, but also waits for the Pods. advance lets at most the given time pass.
 func (r *Run) Finish(advance func(time.Duration)) {
 	r.Drain()
-	for (r.AwaitsPod() || r.cluster.awaitsManager()) && !r.config.IsOver() {
+	for (r.AwaitsPod() || r.cluster.awaitsManager()) && !r.config.IsHeld() {
 		advance(r.Deadline().Sub(r.cluster.config.Now()))
 		r.Drain()
 	}
@@ -276,7 +289,7 @@ func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 	r.Drain()
 	now := r.cluster.config.Now
 	end, punctualUntil := now().Add(d), now().Add(time.Hour)
-	for now().Before(end) && !r.config.IsOver() {
+	for now().Before(end) && !r.config.IsHeld() {
 		next := end
 		if at := r.Deadline(); at.After(now()) && at.Before(end) {
 			next = at
@@ -338,6 +351,7 @@ func (r *Run) noteRejection(act *controllers.Act, code int, response []byte) {
 	r.outlook.version = 0
 	if !failure.awaitsWebhook && (!isRetry || last.awaitsWebhook) {
 		r.record(w)
+		r.config.AfterWrite(w)
 	}
 }
 
@@ -346,6 +360,7 @@ func (r *Run) noteAcceptance(act *controllers.Act, code int) {
 	w, before := recordOf(act, code), maps.Clone(r.refusals)
 	delete(r.refusals, act.Key())
 	r.record(w)
+	defer r.config.AfterWrite(w)
 	if w.Changed && act.HadEffect(r.cluster.config.Store.Objects()) {
 		r.livelocks.performed(act)
 		return
@@ -377,8 +392,9 @@ func (r *Run) record(w *protocol.WriteRecord) {
 }
 
 func (r *Run) startPod(act *controllers.Act) {
-	r.config.External.RecordChange() // separates the controller's effects from a Pod's
-	if !r.config.IsOver() {
+	version := r.cluster.config.Store.Version()
+	r.config.External.RecordChange()                                                               // separates the controller's effects from a Pod's
+	if isCurrent := r.cluster.config.Store.Version() == version; isCurrent && !r.config.IsHeld() { // a fault may have followed
 		r.config.External.BeforeProgram()
 		r.hasStartedPod = r.check(r.cluster.config.Kubelet.Start(act.Pod()))
 	}
@@ -386,10 +402,10 @@ func (r *Run) startPod(act *controllers.Act) {
 
 // next returns the action to attempt, or nil.
 func (r *Run) next() *controllers.Act {
-	if !r.config.IsOver() {
+	if !r.config.IsHeld() {
 		r.cluster.config.Kubelet.Sync()
 	}
-	if r.config.IsOver() {
+	if r.config.IsHeld() {
 		return nil
 	}
 	isPending := r.isImitationPending()

@@ -64,7 +64,7 @@ type Write struct {
 // New starts no program.
 func New(config Config) *Manager { return &Manager{config: config} }
 
-// Start starts the program in a World that has been reset or resumed, and lets it fill its caches. That takes
+// Start starts the program in a World that has been reset, and lets it fill its caches. That takes
 // half a second of virtual time.
 func (m *Manager) Start() (err error) {
 	c := m.config

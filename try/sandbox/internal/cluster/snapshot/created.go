@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -9,8 +8,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// creation is an object that is newer than the initial snapshot. The list of them is part of each snapshot, so it
-// survives a crash of the controller.
+// creation is an object that is newer than the initial snapshot. Each snapshot lists them.
 type creation struct {
 	last   *Object // its current state, or the last one that was stored
 	isGone bool
@@ -24,7 +22,7 @@ func (w *Store) TrackCreations(isOn bool) {
 }
 
 // Created returns the last state of each object that has appeared under TrackCreations, oldest first. It includes
-// the deleted ones, and those of a restored snapshot. Callers must not modify them.
+// the deleted ones. Callers must not modify them.
 func (w *Store) Created() (all []*unstructured.Unstructured) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -67,20 +65,4 @@ func (w *Store) encodeCreated() (all []*protocol.CreatedObject) {
 		all = append(all, entry)
 	}
 	return all
-}
-
-// loadCreated undoes encodeCreated. objects are those of the same snapshot.
-func (w *Store) loadCreated(saved *protocol.Snapshot, objects objectSet) (all []creation, err error) {
-	for _, entry := range saved.Created {
-		one := creation{last: objects[entry.Key], isGone: entry.Digest != ""}
-		if one.isGone {
-			if one.last, err = w.loadObject(entry.Key, entry.Digest, entry.Version); err != nil {
-				return nil, err
-			}
-		} else if one.last == nil {
-			return nil, fmt.Errorf("the snapshot lacks its created object %s", entry.Key)
-		}
-		all = append(all, one)
-	}
-	return all, nil
 }

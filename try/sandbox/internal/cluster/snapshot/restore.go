@@ -10,14 +10,9 @@ import (
 )
 
 // Restore resets the API server to a snapshot, with its UIDs and resourceVersions. It returns once
-// admission, authorization and discovery reflect it. No client of the server may be active.
-func (w *Store) Restore(saved *protocol.Snapshot) error { return w.install(saved, w.server.Restore) }
-
-// Advance is like Restore, but clients can still list and watch from the current version. It fails
-// if the snapshot has an earlier one.
-func (w *Store) Advance(saved *protocol.Snapshot) error { return w.install(saved, w.server.Advance) }
-
-func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, int64) error) error {
+// admission, authorization and discovery reflect it. No client of the server may be active. Created is
+// then empty.
+func (w *Store) Restore(saved *protocol.Snapshot) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	objects, err := w.loadSet(saved, w.objects)
@@ -28,22 +23,18 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	if err != nil {
 		return err
 	}
-	created, err := w.loadCreated(saved, objects)
-	if err != nil {
-		return err
-	}
 	contents := make(storage.Contents, len(objects)+len(hidden))
 	for _, set := range []objectSet{objects, hidden} {
 		for key, o := range set {
 			contents[key] = o.entry
 		}
 	}
-	if err := write(contents, int64(saved.Version)); err != nil {
+	if err := w.server.Restore(contents, int64(saved.Version)); err != nil {
 		return fmt.Errorf("restoring a snapshot: %w", err)
 	}
 	w.objects = objects
 	w.hidden = hidden
-	w.created = created
+	w.created = nil
 	w.hiddenID = saved.Hidden
 	w.encoded, w.sorted = nil, nil
 	w.version, w.revision = saved.Version, int64(saved.Version)

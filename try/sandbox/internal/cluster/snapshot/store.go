@@ -231,7 +231,7 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 	state = &protocol.Snapshot{
 		Execs: w.withAliases(state.Execs), Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
-		Origin: state.Origin, OwnPods: state.OwnPods, PodReplacements: state.PodReplacements, Created: w.encodeCreated(),
+		HiddenState: state.HiddenState, OwnPods: state.OwnPods, PodReplacements: state.PodReplacements, Created: w.encodeCreated(),
 	}
 	for _, o := range w.hidden {
 		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -18,20 +17,8 @@ func (s *Store) Reset(contents Contents, revision int64) {
 	for w := range s.watchers {
 		w.start = 0
 	}
-	s.revision = 0
 	s.replace(contents, revision)
 	s.oldest, s.history = revision, nil
-}
-
-// Advance is like Reset, but adds the difference to the history. It fails if revision is in the past.
-func (s *Store) Advance(contents Contents, revision int64) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if revision < s.revision {
-		return fmt.Errorf("cannot advance from revision %d to %d", s.revision, revision)
-	}
-	s.replace(contents, revision)
-	return nil
 }
 
 // Skip raises the revision by n without any change.
@@ -56,7 +43,7 @@ func (s *Store) replace(contents Contents, revision int64) {
 	}
 	slices.SortFunc(written, byRevision)
 	slices.SortFunc(removed, byRevision)
-	first := s.revision + 1
+	first := int64(1)
 	s.revision = revision
 	clamp := func(r int64) int64 { return min(max(r, first), revision) }
 	for _, entry := range written {

@@ -92,12 +92,12 @@ func (c *Client) Hook(options *apiserver.Options) {
 // Begin starts a run, whose generated values derive from seed. Call it after each restore.
 func (c *Client) Begin(seed uint64) {
 	c.state.reset(c.Server.Storage)
-	c.Continue(seed)
+	c.seed = seed
+	c.Restarted()
 }
 
-// Continue is like Begin for a run that follows another without a restore. Open watches go on.
-func (c *Client) Continue(seed uint64) {
-	c.seed = seed
+// Restarted precedes each start of the controller. Its first lists then have the current resourceVersion.
+func (c *Client) Restarted() {
 	c.renewed = map[string]bool{}
 	c.memo.begin()
 }

@@ -1,4 +1,4 @@
-// Package actions injects a protocol.Fault into a run. Injector waits for the fault's trigger, and each
+// Package actions injects a list of faults into a run. Injector waits for their triggers, and each
 // action is a file with the action's name. try/faults/actions has the files that plan the actions.
 package actions
 
@@ -20,13 +20,13 @@ import (
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
-// all has every action by its name in Fault.action. A crash is not among them: the client starts a new run
-// from a snapshot instead.
+// all has every action by its name in Fault.action.
 var all = map[string]func() action{
 	"api-outage":         func() action { return new(apiOutage) },
 	"broken-rollout":     func() action { return new(brokenRollout) },
 	"busy-cluster":       func() action { return new(busyCluster) },
 	"conflict":           func() action { return new(conflict) },
+	"crash":              func() action { return new(crash) },
 	"delayed-watch":      func() action { return new(delayedWatch) },
 	"deleted-child":      func() action { return new(deletedChild) },
 	"deleted-inputs":     func() action { return new(deletedInputs) },
@@ -55,14 +55,17 @@ var all = map[string]func() action{
 	"stale-state":        func() action { return new(staleState) },
 	"undone-write":       func() action { return new(undoneWrite) },
 	"unready-pod":        func() action { return new(unreadyPod) },
+	"upgrade":            func() action { return new(upgrade) },
 }
 
 // action is one action in one run. An action embeds base, which implements every method but inject.
 type action interface {
 	// replicas returns the largest number of the controller's replicas that run at once. It may precede attach.
 	replicas() int
-	// attach precedes the controller's start.
+	// attach is called at the trigger.
 	attach(*Run, *protocol.Fault)
+	// whyImpossible follows attach, and takes the argument of inject. Unless it returns "", no other method is called.
+	whyImpossible(w *proxy.Write) string
 	// inject is called once, at the trigger. w is the trigger's write, or nil if the trigger has none.
 	inject(w *proxy.Write)
 	// hasFired reports whether the action has had an effect. If it has not, obstacle says what was observed to
@@ -72,10 +75,12 @@ type action interface {
 
 	// The remaining methods are for an action that lasts. They are called only after inject, too.
 
+	// endsWithProcess reports whether a restart of the controller ends the action. Its result is then final.
+	endsWithProcess() bool
 	// beforeWrite and afterWrite see each write of the controller, including that of the trigger.
 	beforeWrite(*proxy.Write)
 	afterWrite(*proxy.Write)
-	// holdsUpController reports whether an idle controller is waiting because of the action; see Trigger.during.
+	// holdsUpController reports whether an idle controller is waiting because of the action; see WHILE_HELD_UP.
 	holdsUpController() bool
 	// act is called whenever all programs are idle. It reports whether it has done anything.
 	act() bool
@@ -100,9 +105,8 @@ type Run struct {
 	Horizon time.Duration
 	State   *protocol.Snapshot
 	Kinds   workload.Kinds
-	// StaleVersion is the resourceVersion of Fault.snapshot, if the fault has one.
-	StaleVersion int64
 
+	Controller Controller
 	Session    *proxy.Session
 	Replicas   *replicas.Set
 	Leadership *leadership.Leadership
@@ -116,6 +120,8 @@ type Run struct {
 	RunningPods func() []*protocol.RunningPod
 	IsGiven     func(*unstructured.Unstructured) bool // see workload.Given
 	View        func() *protocol.ClusterView
+	// VersionAfter returns the resourceVersion after a number of the run's writes, which must have been made.
+	VersionAfter func(writes uint32) int64
 
 	Admin        workload.API                            // makes a request as an administrator
 	Record       func(*protocol.WriteRecord)             // takes a snapshot after a write, and reports both
@@ -126,7 +132,28 @@ type Run struct {
 	Check        func(error) bool                        // ends the run on an error, and reports whether there was none
 	IsOver       func() bool
 
-	impact *protocol.Impact // nil until a fault of the cluster begins
+	injector *Injector
+	impact   *protocol.Impact // nil until a fault of the cluster begins
+}
+
+// Controller stops and starts the controller's processes.
+type Controller interface {
+	// Crash kills the processes at once, and Terminate begins their grace period. A restart follows either.
+	// Neither may be called while IsStopped.
+	Crash(Restart)
+	Terminate(Restart)
+	// IsStopped holds before the first start, and from the end of the processes to the end of that restart.
+	IsStopped() bool
+	RunsOldVersion() bool
+	// Reorder implements Fault.order.
+	Reorder(order uint32)
+}
+
+// Restart describes the controller's next start.
+type Restart struct {
+	ReplacesPod bool
+	Upgrades    bool          // from RunRequest.old_command to RunRequest.command
+	Skips       time.Duration // on the wall clock
 }
 
 // base is an action that has its whole effect in inject.
@@ -137,19 +164,21 @@ type base struct {
 
 func (b *base) attach(r *Run, fault *protocol.Fault) { b.Run, b.fault = r, fault }
 
-func (*base) replicas() int            { return 1 }
-func (*base) hasFired() bool           { return true }
-func (*base) obstacle() string         { return "" }
-func (*base) beforeWrite(*proxy.Write) {}
-func (*base) afterWrite(*proxy.Write)  {}
-func (*base) holdsUpController() bool  { return true }
-func (*base) act() bool                { return false }
-func (*base) afterShortTimers()        {}
-func (*base) beforeJump() bool         { return false }
-func (*base) beforeConvergence() bool  { return false }
-func (*base) excusesDelay() bool       { return false }
-func (*base) deadline() time.Time      { return time.Time{} }
-func (*base) endsRun() bool            { return false }
+func (*base) replicas() int                     { return 1 }
+func (*base) whyImpossible(*proxy.Write) string { return "" }
+func (*base) endsWithProcess() bool             { return false }
+func (*base) hasFired() bool                    { return true }
+func (*base) obstacle() string                  { return "" }
+func (*base) beforeWrite(*proxy.Write)          {}
+func (*base) afterWrite(*proxy.Write)           {}
+func (*base) holdsUpController() bool           { return true }
+func (*base) act() bool                         { return false }
+func (*base) afterShortTimers()                 {}
+func (*base) beforeJump() bool                  { return false }
+func (*base) beforeConvergence() bool           { return false }
+func (*base) excusesDelay() bool                { return false }
+func (*base) deadline() time.Time               { return time.Time{} }
+func (*base) endsRun() bool                     { return false }
 
 // duration returns Fault.seconds.
 func (b *base) duration() time.Duration { return time.Duration(b.fault.Seconds) * time.Second }

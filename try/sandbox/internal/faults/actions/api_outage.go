@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // apiOutage ends the controller's watches, and refuses all of its requests for Fault.seconds: first by closing the
@@ -21,7 +22,7 @@ const (
 )
 
 func (a *apiOutage) inject(w *proxy.Write) {
-	if w != nil {
+	if w != nil && w.By == protocol.WriteRecord_CONTROLLER {
 		w.Error = proxy.Timeout()
 	}
 	a.hit()

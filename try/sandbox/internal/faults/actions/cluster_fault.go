@@ -29,6 +29,21 @@ func (a *clusterFault) hasFired() bool      { return a.impact != nil && a.whySki
 func (a *clusterFault) endsRun() bool       { return a.whySkipped != "" }
 func (a *clusterFault) deadline() time.Time { return a.recoveredAt }
 
+// A run has one Impact, and the built-in controllers have one set of failures.
+func (a *clusterFault) whyImpossible(*proxy.Write) string {
+	if slices.ContainsFunc(a.injector.active, failsCluster) {
+		return "an earlier fault had hit the cluster"
+	}
+	return ""
+}
+
+func (a *clusterFault) isClusterFault() {}
+
+func failsCluster(a action) bool {
+	_, isClusterFault := a.(interface{ isClusterFault() })
+	return isClusterFault
+}
+
 func (a *clusterFault) obstacle() string {
 	if a.awaitsOneOffPod() {
 		return fmt.Sprintf("Pod %s did not run", a.fault.Pod)

@@ -4,13 +4,13 @@ import "stopgap.dev/sandbox/internal/faults/proxy"
 
 // delayedWatch holds each batch of watch events for Fault.group_kind for Fault.seconds, and until the system
 // is idle.
-type delayedWatch struct{ base }
+type delayedWatch struct{ watchFault }
 
-func (a *delayedWatch) inject(*proxy.Write) { a.Session.DelayWatch(a.fault.GroupKind, a.duration()) }
+func (a *delayedWatch) inject(*proxy.Write) {
+	a.Session.DelayWatch(a.fault.GroupKind, a.duration(), a.fire)
+}
 
 func (a *delayedWatch) holdsUpController() bool {
 	_, holdsEvents := a.Session.Deadline()
 	return holdsEvents
 }
-
-func (a *delayedWatch) hasFired() bool { return a.Session.Fired() }

@@ -4,8 +4,6 @@ import "stopgap.dev/sandbox/internal/faults/proxy"
 
 // disconnectedWatch stops the watch events for Fault.group_kind. Once the system is idle, it closes these
 // watches, and responds with 410 Gone to attempts to resume them.
-type disconnectedWatch struct{ base }
+type disconnectedWatch struct{ watchFault }
 
-func (a *disconnectedWatch) inject(*proxy.Write) { a.Session.Disconnect(a.fault.GroupKind) }
-
-func (a *disconnectedWatch) hasFired() bool { return a.Session.Fired() }
+func (a *disconnectedWatch) inject(*proxy.Write) { a.Session.Disconnect(a.fault.GroupKind, a.fire) }

@@ -3,7 +3,7 @@ package actions
 import "stopgap.dev/sandbox/internal/faults/proxy"
 
 // downtime lets the built-in controllers finish their work, and lets Fault.seconds pass.
-type downtime struct{ base }
+type downtime struct{ downtimeFault }
 
 func (a *downtime) inject(*proxy.Write) {
 	a.passDowntime()
@@ -14,5 +14,5 @@ func (b *base) passDowntime() {
 	if !b.World.Virtual() {
 		length = min(length, b.Horizon)
 	}
-	b.BuiltIn.PassDowntime(length, b.Advance)
+	b.BuiltIn.PassDowntime(length, b.injector.advanceWhileDown)
 }

@@ -1,8 +1,6 @@
 package actions
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,144 +8,124 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// Injector injects at most one fault, and its background. The run calls its methods at fixed points of the loop; see
-// docs/internals/try.md#the-run-loop. It implements proxy.Interceptor.
+// Injector injects the faults of a run in their order. Only the first that has not begun is armed, and no fault has
+// an effect before its trigger. The run calls its methods at fixed points of the loop; see
+// docs/internals/try.md#the-run-loop. triggers.go has the methods that begin a fault.
 type Injector struct {
-	run        *Run
-	fault      *protocol.Fault
-	actions    []action  // that of Trigger.during, if any, and then the fault's own
-	background *Injector // nil without Fault.background
-	begun      int       // the number of actions whose inject has been called
-
-	writesBefore uint32 // see CountWrite
+	run       *Run
+	all       []*injection
+	begun     int      // the number of triggers that have occurred
+	active    []action // of those, apart from the impossible and the ended ones
+	converged uint32   // counts the convergence points
 }
 
-// NewInjector accepts a nil or empty fault. It returns an error for an unknown action.
-func NewInjector(fault *protocol.Fault) (*Injector, error) {
-	in := &Injector{fault: fault}
-	for _, name := range []string{fault.GetTrigger().GetDuring(), fault.GetAction()} {
-		if name == "" {
-			continue
+// NewInjector returns an error for an unknown action.
+func NewInjector(faults []*protocol.Fault) (*Injector, error) {
+	in := &Injector{}
+	for _, fault := range faults {
+		one, err := newInjection(fault)
+		if err != nil {
+			return nil, err
 		}
-		if all[name] == nil {
-			return nil, fmt.Errorf("the sandbox has no action %q; see internal/faults/actions/actions.go", name)
-		}
-		in.actions = append(in.actions, all[name]())
+		in.all = append(in.all, one)
 	}
-	var err error
-	if fault.GetBackground() != nil {
-		in.background, err = NewInjector(fault.Background)
-	}
-	return in, err
+	return in, nil
 }
 
-// Replicas returns the largest number of the controller's replicas that run at once. Only this method may
-// precede Start.
+// Replicas returns the largest number of the controller's replicas that run at once.
 func (in *Injector) Replicas() int {
 	most := 1
-	for _, a := range in.actions {
-		most = max(most, a.replicas())
+	for _, one := range in.all {
+		most = max(most, one.action.replicas())
 	}
 	return most
 }
 
-// Start precedes the controller's first process.
-func (in *Injector) Start(r *Run) {
-	in.run = r
-	for _, a := range in.actions {
-		a.attach(r, in.fault)
+// InitialOrder returns the Fault.order of a race that begins the run, and thus also applies to the stubs, or 0.
+func (in *Injector) InitialOrder() uint32 {
+	if first := in.armed(protocol.Trigger_START); first != nil && first.Action == "race" {
+		return first.Order
 	}
-	if in.background != nil {
-		in.background.Start(r)
-	}
-	if in.awaits(protocol.Trigger_START) || in.awaitsStep(0) {
-		in.beginNext(nil)
+	return 0
+}
+
+// Attach must precede all methods but Replicas and InitialOrder.
+func (in *Injector) Attach(r *Run) { in.run, r.injector = r, in }
+
+// Begun returns the number of faults whose trigger has occurred.
+func (in *Injector) Begun() int { return in.begun }
+
+// Position returns the present moment of the run.
+func (in *Injector) Position() *protocol.Position {
+	return &protocol.Position{Writes: in.run.Journal.Count(), Converged: in.converged}
+}
+
+// Converged counts a convergence point.
+func (in *Injector) Converged() { in.converged++ }
+
+// CountWrite is called before each write is added to the journal.
+func (in *Injector) CountWrite(w *protocol.WriteRecord) {
+	for _, one := range in.all {
+		if !one.hasFired() {
+			one.writesBefore++
+		}
+		one.target.count(w, in.run.Journal.Count()+1)
 	}
 }
 
-func (in *Injector) active() []action {
-	if in.background == nil {
-		return in.actions[:in.begun]
+// Stopped ends the faults of the controller's processes, which are gone. Occurrences count from here.
+func (in *Injector) Stopped() {
+	for _, one := range in.all {
+		if one.isActive && one.action.endsWithProcess() {
+			one.end()
+		}
+		one.target.seen = 0
 	}
-	return slices.Concat(in.background.active(), in.actions[:in.begun])
-}
-
-// first returns the Injector whose trigger comes first. With a background, the other trigger is a write.
-func (in *Injector) first() *Injector { return cmp.Or(in.background, in) }
-
-func (in *Injector) awaitsStep(step int32) bool {
-	return in.awaits(protocol.Trigger_BEFORE_STEP) && in.fault.Trigger.Step == step
-}
-
-func (in *Injector) beginNext(w *proxy.Write) {
-	in.begun++
-	in.actions[in.begun-1].inject(w)
-}
-
-// awaits reports whether the trigger has this moment, and has not occurred yet.
-func (in *Injector) awaits(moment protocol.Trigger_Moment) bool {
-	return len(in.actions) > 0 && in.begun == 0 && in.fault.GetTrigger().GetMoment() == moment
-}
-
-func (in *Injector) isInStep() bool {
-	trigger := in.fault.GetTrigger()
-	return cmp.Or(trigger.GetWrite().GetStep(), trigger.GetStep()) == in.run.State.StepsDone
-}
-
-// BeforeWrite implements proxy.Interceptor.
-func (in *Injector) BeforeWrite(w *proxy.Write) {
-	if w.IsTarget && in.awaits(protocol.Trigger_BEFORE_WRITE) {
-		in.beginNext(w)
-	}
-	for _, a := range in.active() {
-		a.beforeWrite(w)
-	}
-}
-
-// AfterWrite implements proxy.Interceptor.
-func (in *Injector) AfterWrite(w *proxy.Write) {
-	if w.IsTarget && in.awaits(protocol.Trigger_AFTER_WRITE) {
-		in.beginNext(w)
-	}
-	for _, a := range in.active() {
-		a.afterWrite(w)
-	}
+	in.active = slices.DeleteFunc(in.active, action.endsWithProcess)
 }
 
 // Act is called whenever all programs are idle, before any timer fires. It reports whether it has done
 // anything.
 func (in *Injector) Act() bool {
-	isDuringOther := len(in.actions) == 2 && in.begun == 1
-	if isDuringOther && in.isInStep() && in.actions[0].holdsUpController() {
-		in.beginNext(nil)
-		return true
+	return in.beginIfHeldUp() || slices.ContainsFunc(in.active, action.act)
+}
+
+// advanceWhileDown is Run.Advance outside the loop. A fault of the cluster keeps to its times meanwhile.
+func (in *Injector) advanceWhileDown(d time.Duration) {
+	if left := in.Deadline().Sub(in.run.World.Now()); left > 0 {
+		d = min(d, left)
 	}
-	return slices.ContainsFunc(in.active(), action.act)
+	in.run.Advance(d)
+	for _, a := range in.active {
+		if failsCluster(a) {
+			a.act()
+		}
+	}
 }
 
 // AfterShortTimers is called whenever all programs are idle, and no timer is about to continue their work.
 func (in *Injector) AfterShortTimers() {
-	for _, a := range in.active() {
+	for _, a := range in.active {
 		a.afterShortTimers()
 	}
 }
 
 // BeforeJump is called before the clock jumps or the system converges. It reports whether an action is in
 // progress that the controller must notice as in real time. The jump is then short, and there is no convergence.
-func (in *Injector) BeforeJump() bool { return slices.ContainsFunc(in.active(), action.beforeJump) }
+func (in *Injector) BeforeJump() bool { return slices.ContainsFunc(in.active, action.beforeJump) }
 
 // ExcusesDelay reports whether the time that passes now is left out of Converged.delay_ms.
-func (in *Injector) ExcusesDelay() bool { return slices.ContainsFunc(in.active(), action.excusesDelay) }
+func (in *Injector) ExcusesDelay() bool { return slices.ContainsFunc(in.active, action.excusesDelay) }
 
 // BeforeConvergence is called when the system would converge. It reports whether it has done anything, which
 // postpones the convergence.
 func (in *Injector) BeforeConvergence() bool {
-	return slices.ContainsFunc(in.active(), action.beforeConvergence)
+	return slices.ContainsFunc(in.active, action.beforeConvergence)
 }
 
 // Deadline returns a time that no jump may pass, and before which the system must not converge. It may be zero.
 func (in *Injector) Deadline() time.Time {
-	for _, a := range in.active() {
+	for _, a := range in.active {
 		if deadline := a.deadline(); !deadline.IsZero() { // only a fault of the cluster has one
 			return deadline
 		}
@@ -156,58 +134,42 @@ func (in *Injector) Deadline() time.Time {
 }
 
 // EndsRun reports whether the steps after this convergence point must be omitted.
-func (in *Injector) EndsRun() bool { return slices.ContainsFunc(in.active(), action.endsRun) }
+func (in *Injector) EndsRun() bool { return slices.ContainsFunc(in.active, action.endsRun) }
 
 // Impact returns the value of Observations.impact.
 func (in *Injector) Impact() *protocol.Impact { return in.run.impact }
 
-// IsDueWhileIdle reports whether WhileIdle must follow this convergence point, in place of the next step.
-func (in *Injector) IsDueWhileIdle() bool {
-	return in.first().awaits(protocol.Trigger_WHILE_IDLE) && in.first().isInStep()
-}
-
-// WhileIdle begins the action. It requires IsDueWhileIdle.
-func (in *Injector) WhileIdle() { in.first().beginNext(nil) }
-
-// IsDueAfterConvergence reports whether the run must go on for AfterConvergence, even without a further step.
-func (in *Injector) IsDueAfterConvergence() bool {
-	return in.awaits(protocol.Trigger_AFTER_CONVERGENCE) && in.isInStep()
-}
-
-// AfterConvergence follows a convergence point. The next step, if there is one, is due but not applied.
-func (in *Injector) AfterConvergence() {
-	if first := in.first(); first.IsDueAfterConvergence() || first.awaitsStep(in.run.State.StepsDone+1) {
-		first.beginNext(nil)
+// Finish ends all faults, and returns the value of Ended.injections.
+func (in *Injector) Finish() (all []*protocol.Injection) {
+	for i, one := range in.all {
+		if one.isActive {
+			one.end()
+		}
+		if i > in.begun && in.all[in.begun].obstacle != "" {
+			one.obstacle = "the fault before it did not begin"
+		}
+		all = append(all, &protocol.Injection{
+			Position: one.position, Fired: one.fired, Obstacle: one.obstacle, WritesBeforeEffect: one.writesBefore,
+		})
 	}
+	in.active = nil
+	return all
 }
 
-// HasFired returns the value of Ended.fault_fired.
-func (in *Injector) HasFired() bool {
-	if in.background != nil && !in.background.HasFired() {
-		return false
+// begin starts the armed fault. w is the trigger's write, or nil if the trigger has none.
+func (in *Injector) begin(w *proxy.Write) {
+	one := in.all[in.begun]
+	one.position = in.Position()
+	if one.moment() == protocol.Trigger_AFTER_WRITE {
+		one.position.Writes = one.target.writes // a built-in controller may have written since
 	}
-	return in.begun > 0 && in.begun == len(in.actions) && in.actions[in.begun-1].hasFired()
-}
-
-// CountWrite is called before each write is recorded.
-func (in *Injector) CountWrite() {
-	if !in.HasFired() {
-		in.writesBefore++
+	if in.begun++; in.begun < len(in.all) {
+		in.all[in.begun].arm(one, in.run.State.StepsDone)
 	}
-}
-
-// WritesBefore returns the value of Observations.writes_before_fault.
-func (in *Injector) WritesBefore() uint32 { return in.writesBefore }
-
-// Obstacle returns the value of Ended.fault_obstacle.
-func (in *Injector) Obstacle() string {
-	switch {
-	case in.background != nil && !in.background.HasFired():
-		return in.background.Obstacle()
-	case in.begun == 0 || in.HasFired():
-		return ""
-	case in.begun < len(in.actions):
-		return fmt.Sprintf("%s did not hold up the controller before the step", in.fault.Trigger.During)
+	one.action.attach(in.run, one.Fault)
+	if one.obstacle = one.action.whyImpossible(w); one.obstacle != "" {
+		return
 	}
-	return in.actions[in.begun-1].obstacle()
+	one.isActive, in.active = true, append(in.active, one.action)
+	one.action.inject(w)
 }

@@ -1,9 +1,16 @@
 package actions
 
-import "stopgap.dev/sandbox/internal/faults/proxy"
+import (
+	"time"
+
+	"stopgap.dev/sandbox/internal/faults/proxy"
+)
 
 // lostLease fails all requests for the leader's lock for some time, during which the next step is applied.
-type lostLease struct{ base }
+type lostLease struct {
+	processFault
+	until time.Time // zero without a lock
+}
 
 // The outage lasts for this many lease durations, and the next step follows after fewer.
 const (
@@ -11,14 +18,22 @@ const (
 	leasesBeforeStep = 2
 )
 
+func (a *lostLease) whyImpossible(*proxy.Write) string {
+	if a.Session.FailsLocks() {
+		return "an earlier fault was failing the requests for the lock"
+	}
+	return ""
+}
+
 func (a *lostLease) inject(*proxy.Write) {
 	if lease, isHeld := a.Leadership.LeaseDuration(); isHeld {
-		a.Session.LocksFailUntil = a.World.Now().Add(leasesInOutage * lease)
+		a.until = a.World.Now().Add(leasesInOutage * lease)
+		a.Session.FailLocks(a.until, a.fire)
 		a.Steps.Wait(leasesBeforeStep * lease)
 	}
 }
 
-func (a *lostLease) isOutage() bool { return a.World.Now().Before(a.Session.LocksFailUntil) }
+func (a *lostLease) isOutage() bool { return a.World.Now().Before(a.until) }
 
 func (a *lostLease) beforeJump() bool {
 	if a.isOutage() {
@@ -30,10 +45,8 @@ func (a *lostLease) beforeJump() bool {
 func (a *lostLease) excusesDelay() bool { return a.isOutage() }
 
 func (a *lostLease) obstacle() string {
-	if a.Session.LocksFailUntil.IsZero() {
+	if a.until.IsZero() {
 		return "no leader election lock was held at convergence"
 	}
 	return ""
 }
-
-func (a *lostLease) hasFired() bool { return a.Session.Fired() }

@@ -1,16 +1,8 @@
 package actions
 
-import (
-	"stopgap.dev/sandbox/internal/faults/proxy"
-	"stopgap.dev/sandbox/internal/protocol"
-)
+import "stopgap.dev/sandbox/internal/faults/proxy"
 
 // lostRequest responds to a write with 504 Timeout, without storing it.
-type lostRequest struct{ base }
-
-func (a *lostRequest) attach(r *Run, fault *protocol.Fault) {
-	a.base.attach(r, fault)
-	r.Session.LosesTarget = true
-}
+type lostRequest struct{ writeFault }
 
 func (a *lostRequest) inject(w *proxy.Write) { w.Error = proxy.Timeout() }

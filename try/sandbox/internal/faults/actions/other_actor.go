@@ -35,8 +35,14 @@ func (b *base) send(q *workload.Request, isFault bool) (refusal string) {
 // childEdit is the base of an action that writes to the object of the trigger's write. It implements
 // Fault.at_convergence.
 type childEdit struct {
-	base
+	writeFault
 	postponed *workload.Request
+	hasObject bool
+}
+
+func (e *childEdit) hasFired() bool { return e.hasObject }
+func (e *childEdit) obstacle() string {
+	return "the write was not the last change of an existing object"
 }
 
 // changeBy returns the versions of the object before and after w, which is the last write.
@@ -50,7 +56,7 @@ func (e *childEdit) changeBy(w *proxy.Write) (change invariant.Change, exists bo
 }
 
 func (e *childEdit) sendOrPostpone(q *workload.Request) {
-	e.postponed = q
+	e.postponed, e.hasObject = q, true
 	if !e.fault.AtConvergence {
 		e.beforeConvergence()
 	}

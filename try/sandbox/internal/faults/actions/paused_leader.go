@@ -9,14 +9,12 @@ import (
 // pausedLeader pauses the leader before its first change, until a second process has taken its lock. See
 // docs/internals/try.md#the-proxy.
 type pausedLeader struct {
-	base
+	replicaFault
 	pause *leadership.Pause
 }
 
-func (a *pausedLeader) replicas() int { return 2 }
-
 func (a *pausedLeader) inject(*proxy.Write) {
-	takeover := a.Session.BeginTakeover(func(p *lockstep.Process) bool { return a.pause.IsSecond(a.Kubelet.ReplicaOf(p)) })
+	takeover := a.Session.BeginTakeover(func(p *lockstep.Process) bool { return a.pause.IsSecond(a.Kubelet.ReplicaOf(p)) }, a.fire)
 	a.pause = a.Leadership.NewPause(takeover, func() {
 		a.ResetTimeout()
 		a.Disturb()
@@ -26,5 +24,3 @@ func (a *pausedLeader) inject(*proxy.Write) {
 func (a *pausedLeader) act() bool { return a.pause.Act() }
 
 func (a *pausedLeader) beforeJump() bool { return a.pause.IsInProgress() }
-
-func (a *pausedLeader) hasFired() bool { return a.Session.Fired() }

@@ -1,15 +1,12 @@
 package actions
 
-import (
-	"stopgap.dev/sandbox/internal/cluster/controllers"
-	"stopgap.dev/sandbox/internal/faults/proxy"
-)
+import "stopgap.dev/sandbox/internal/faults/proxy"
 
 // prunedJob is downtime during which a cleanup tool deletes each finished Job.
-type prunedJob struct{ base }
+type prunedJob struct{ downtimeFault }
 
 func (a *prunedJob) inject(*proxy.Write) {
-	a.BuiltIn.SetFaults(controllers.Faults{PruneJobs: true})
+	a.BuiltIn.SetPruning(true)
 	a.passDowntime()
-	a.BuiltIn.SetFaults(controllers.Faults{})
+	a.BuiltIn.SetPruning(false)
 }

@@ -2,7 +2,8 @@ package actions
 
 import "stopgap.dev/sandbox/internal/faults/proxy"
 
-// race has nothing to do: the run has passed Fault.order to its lockstep.World.
+// race lets Fault.order decide the order of requests, responses, watch events and new programs' threads, for the rest
+// of the run. AT_RESTART, it also changes the random numbers of the new process.
 type race struct{ base }
 
-func (a *race) inject(*proxy.Write) {}
+func (a *race) inject(*proxy.Write) { a.Controller.Reorder(a.fault.Order) }

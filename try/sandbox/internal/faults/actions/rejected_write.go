@@ -15,7 +15,7 @@ import (
 // With Fault.outlasts_pods, it then goes on while a Pod starts or terminates, because that Pod's event would make up
 // for a missing retry.
 type rejectedWrite struct {
-	base
+	writeFault
 	kind string // empty before the trigger, and once the fault is over
 	// A rejected status update would cause the retry that a controller omits for its other write.
 	subresource string
@@ -57,11 +57,15 @@ var rejectionMessages = map[int32]string{
 
 func (a *rejectedWrite) inject(w *proxy.Write) { a.kind, a.subresource = w.GroupKind(), w.Subresource }
 
+func (a *rejectedWrite) endsWithProcess() bool { return true }
+
+func (a *rejectedWrite) hasFired() bool { return a.rejections > 0 }
+
 func (a *rejectedWrite) maxRejections() uint32 { return max(1, a.fault.MaxRejections) }
 
 func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
 	isSameResource := a.kind != "" && w.GroupKind() == a.kind && w.Subresource == a.subresource && !w.IsLock
-	if !isSameResource || !a.lasts() || a.sinceIdle == a.maxRejections() {
+	if !isSameResource || w.Error != nil || !a.lasts() || a.sinceIdle == a.maxRejections() {
 		return
 	}
 	a.rejections++

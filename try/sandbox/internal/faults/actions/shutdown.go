@@ -2,7 +2,14 @@ package actions
 
 import "stopgap.dev/sandbox/internal/faults/proxy"
 
-// shutdown sends SIGTERM to the controller. The run ends when the controller exits, or after its grace period.
-type shutdown struct{ base }
+// shutdown sends SIGTERM to the controller. It starts in new Pods when it has exited, or after its grace period.
+type shutdown struct{ stopFault }
 
-func (a *shutdown) inject(*proxy.Write) { a.Replicas.Terminate() }
+func (a *shutdown) whyImpossible(w *proxy.Write) string {
+	if a.Replicas.IsTerminating() {
+		return "the controller was already terminating"
+	}
+	return a.stopFault.whyImpossible(w)
+}
+
+func (a *shutdown) inject(*proxy.Write) { a.Controller.Terminate(Restart{ReplacesPod: true}) }

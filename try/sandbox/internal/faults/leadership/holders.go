@@ -13,7 +13,7 @@ import (
 // holders knows when each lock was last written. A holder's identity does not show whether it is alive:
 // a process may outlive its election loop.
 type holders struct {
-	began time.Time // stands for the last write of a lock from the snapshot
+	began time.Time // stands for the last write of a lock before the start
 	last  map[election.Key]lockWrite
 }
 

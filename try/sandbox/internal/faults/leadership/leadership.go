@@ -61,6 +61,12 @@ func New(c Config) *Leadership {
 	return &Leadership{config: c, holders: newHolders(c.Clock.Now())}
 }
 
+// Clear returns to the state before any election, for a start after a fault. isCautious replaces that of Config.
+func (l *Leadership) Clear(isCautious bool) {
+	l.config.IsCautious = isCautious
+	*l = *New(l.config)
+}
+
 // Restarted records that the controller starts with no other process running.
 func (l *Leadership) Restarted() { l.term = term{} }
 
@@ -72,9 +78,6 @@ func (l *Leadership) IsElected() bool { return l.term.isElected }
 
 // Has reports whether an object is known to be a lock.
 func (l *Leadership) Has(key election.Key) bool { return l.config.Locks.Has(key) }
-
-// Leases returns the value of protocol.Ended.locks.
-func (l *Leadership) Leases() []string { return l.config.Locks.Leases() }
 
 // Forget records that an object is no longer a lock.
 func (l *Leadership) Forget(key election.Key) { l.config.Locks.Forget(key) }

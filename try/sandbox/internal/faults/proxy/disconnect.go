@@ -11,14 +11,16 @@ type disconnection struct {
 	awaited   string         // a kind that had no watch to close, and whose first one will be disconnected
 	compacted int64          // closed watches cannot resume before this resourceVersion
 	closed    map[string]int // by kind, the closed watches that have not tried to resume
+	onEffect  func()
 }
 
 func (d *disconnection) affects(kind string) bool { return d.kind == kind || d.kind == allKinds }
 
 // Disconnect stops the events of a GROUP/KIND, or of all kinds if kind is empty. The next call of Advance closes
-// these watches, and resuming them fails with 410 Gone.
-func (s *Session) Disconnect(kind string) {
-	s.disconnection = disconnection{kind: cmp.Or(kind, allKinds), closed: map[string]int{}}
+// these watches, and resuming them fails with 410 Gone. It requires that MayHoldEvents is false.
+func (s *Session) Disconnect(kind string, onEffect func()) {
+	d := &s.disconnection
+	d.kind, d.awaited, d.onEffect = cmp.Or(kind, allKinds), "", onEffect
 	s.holdFor(0)
 }
 
@@ -27,14 +29,17 @@ func (s *Session) endDisconnection() {
 	if d.kind == "" {
 		return
 	}
+	hasClosed := false
 	for _, w := range s.watches {
 		if d.affects(w.GroupKind) && !w.isClosed {
 			w.isClosed = true
-			s.fired = true
+			hasClosed = true
 			d.closed[w.GroupKind]++
 		}
 	}
-	if len(d.closed) == 0 {
+	if hasClosed {
+		d.onEffect()
+	} else {
 		d.awaited = d.kind
 	}
 	d.kind = ""

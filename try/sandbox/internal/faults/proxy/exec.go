@@ -66,9 +66,10 @@ func (s *Session) exec(q *request) *response {
 	}
 	// A request is lost before the upgrade, unless client-go would then silently repeat it over SPDY.
 	a.Step = s.host.Step()
-	isLost := s.LosesTarget && s.target.matches(a.WriteRecord) && s.target.isNext()
-	if isLost && !slices.Contains(websocket.Subprotocols(q.Request), execV5) {
-		return errorResponse(s.admit(a))
+	if s.interceptor.LosesRequest(a) && !slices.Contains(websocket.Subprotocols(q.Request), execV5) {
+		if failure := s.admit(a); failure != nil {
+			return errorResponse(failure)
+		}
 	}
 	streams, refusal := openExecStreams(q)
 	if streams == nil {

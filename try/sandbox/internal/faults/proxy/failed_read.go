@@ -13,49 +13,57 @@ import (
 // error is not taken to be in a crash loop.
 const maxFailedReads = 3
 
-// directReads follows the gets and lists that do not come from an informer.
-type directReads struct {
-	kinds  map[string]bool // by GROUP/KIND
-	listed map[string]bool // the custom kinds among them that were listed
-	failed map[string]bool // by URL, in this workload step
+// ReadFailure is a fault of the gets and lists that do not come from an informer.
+type ReadFailure struct {
+	// HadRead is set once the controller has made a read of the sort that the fault targets.
+	HadRead bool
 
-	// The arguments of FailReads.
-	failingKind string
-	code        int32
+	kind     string
+	code     int32
+	failed   map[string]bool // by URL, in this workload step
+	onEffect func()
 }
 
 // FailReads makes direct reads of a GROUP/KIND fail with an HTTP status. With 404, only lists fail.
-func (s *Session) FailReads(kind string, code int32) { s.reads.failingKind, s.reads.code = kind, code }
+func (s *Session) FailReads(kind string, code int32, onEffect func()) *ReadFailure {
+	failure := &ReadFailure{kind: kind, code: code, failed: map[string]bool{}, onEffect: onEffect}
+	s.readFailures = append(s.readFailures, failure)
+	return failure
+}
 
-// failsRead reports whether a failed-read fault replaces a response that has the given status.
+// failRead returns the error with which a failed-read fault replaces a response that has the given status, or nil.
 // Failing a read of a missing object would not expose a controller that takes errors for NotFound.
-func (s *Session) failsRead(q *request, code int) bool {
+func (s *Session) failRead(q *request, code int) *metav1.Status {
 	if q.isFromInformer() || q.info.Resource == "leases" || code != http.StatusOK {
-		return false
+		return nil
 	}
-	s.reads.kinds[q.kind] = true
+	s.usage.read[q.kind] = true
 	isList := q.info.Verb == "list"
 	if isList && !scheme.Scheme.IsGroupRegistered(q.info.APIGroup) {
-		s.reads.listed[q.kind] = true
+		s.usage.listed[q.kind] = true
 	}
-	if s.reads.code == http.StatusNotFound && !isList { // that would say that the object is gone
-		return false
+	failures := 0
+	for _, f := range s.readFailures {
+		failures += len(f.failed)
 	}
-	url := q.URL.String()
-	isTarget := q.kind == s.reads.failingKind
-	mayFail := !s.reads.failed[url] && len(s.reads.failed) < maxFailedReads
-	if !isTarget || !mayFail {
-		return false
+	for _, f := range s.readFailures {
+		if q.kind != f.kind || f.code == http.StatusNotFound && !isList { // that would say that the object is gone
+			continue
+		}
+		f.HadRead = true
+		if url := q.URL.String(); !f.failed[url] && failures < maxFailedReads {
+			f.failed[url] = true
+			f.onEffect()
+			return readError(q, f.code)
+		}
 	}
-	s.reads.failed[url] = true
-	s.fired = true
-	return true
+	return nil
 }
 
 // readError returns the response to a read that the fault fails. An API server that has just started
 // answers 403 until it has loaded the roles, and 404 until it serves the custom kinds.
-func (s *Session) readError(q *request) *metav1.Status {
-	switch code := s.reads.code; code {
+func readError(q *request, code int32) *metav1.Status {
+	switch code {
 	case http.StatusForbidden:
 		return APIError(code, metav1.StatusReasonForbidden, q.info.Resource+" is forbidden: the roles are not loaded yet")
 	case http.StatusNotFound:
@@ -65,23 +73,16 @@ func (s *Session) readError(q *request) *metav1.Status {
 }
 
 // ListedCustom returns the custom kinds of ReadDirectly that were listed.
-func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.reads.listed)) }
-
-// HadReadToFail reports whether the controller has made a read of the sort that a failed-read fault
-// targets.
-func (s *Session) HadReadToFail() bool {
-	if s.reads.code == http.StatusNotFound {
-		return s.reads.listed[s.reads.failingKind]
-	}
-	return s.reads.kinds[s.reads.failingKind]
-}
+func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.usage.listed)) }
 
 // NextStep lets a failed-read fault affect the same reads again.
 func (s *Session) NextStep() {
-	clear(s.reads.failed)
+	for _, f := range s.readFailures {
+		clear(f.failed)
+	}
 }
 
 // ReadDirectly returns every GROUP/KIND that was read successfully, other than by an informer, sorted.
 func (s *Session) ReadDirectly() []string {
-	return slices.Sorted(maps.Keys(s.reads.kinds))
+	return slices.Sorted(maps.Keys(s.usage.read))
 }

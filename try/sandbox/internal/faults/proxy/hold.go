@@ -1,6 +1,9 @@
 package proxy
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A controller with an outdated cache may retry without ever becoming idle. Held events are
 // released early once it has repeated one request this often.
@@ -17,26 +20,39 @@ type hold struct {
 	revision int64          // at that time
 }
 
-// delay holds each batch of one kind's events.
+// delay holds each batch of one kind's events, or one list.
 type delay struct {
-	kind   string // empty if there is no delay
-	length time.Duration
+	kind     string // empty if there is no delay
+	length   time.Duration
+	onEffect func()
 }
 
-// DelayWatch holds each later batch of the events of a GROUP/KIND for length.
-func (s *Session) DelayWatch(kind string, length time.Duration) { s.delay = delay{kind, length} }
+// MayHoldEvents reports whether a fault withholds watch events, or may yet do so. There is one hold at a time.
+func (s *Session) MayHoldEvents() bool {
+	d := s.disconnection
+	return s.DelaysWatch() || d.kind != "" || d.awaited != "" && d.awaited != allKinds || s.stale.stage != nothingStale
+}
 
-// DelayList makes the next list of a GROUP/KIND wait for length before the API server sees it.
-func (s *Session) DelayList(kind string, length time.Duration) {
-	s.listDelay = delay{kind, min(length, s.maxHold)}
+// DelayWatch holds each later batch of the events of a GROUP/KIND for length. It requires that MayHoldEvents is false.
+func (s *Session) DelayWatch(kind string, length time.Duration, onEffect func()) {
+	s.delay = delay{kind, length, onEffect}
+}
+
+// DelayList makes the next list of a GROUP/KIND wait for length before the API server sees it. A second delay of that
+// kind is for the list after it.
+func (s *Session) DelayList(kind string, length time.Duration, onEffect func()) {
+	s.listDelays = append(s.listDelays, delay{kind, min(length, s.maxHold), onEffect})
 }
 
 func (s *Session) awaitListDelay(q *request) {
-	isList := q.info.Verb == "list" || (q.info.Verb == "watch" && q.hasInitialEvents())
-	if isList && q.kind == s.listDelay.kind {
-		s.listDelay.kind, s.fired = "", true
-		s.World.WaitFor(s.listDelay.length, q.Conn.Ended)
+	i := slices.IndexFunc(s.listDelays, func(one delay) bool { return one.kind == q.kind })
+	if i < 0 || q.info.Verb != "list" && (q.info.Verb != "watch" || !q.hasInitialEvents()) {
+		return
 	}
+	due := s.listDelays[i]
+	s.listDelays = slices.Delete(s.listDelays, i, i+1)
+	due.onEffect()
+	s.World.WaitFor(due.length, q.Conn.Ended)
 }
 
 // holdFor starts a hold or moves its end.
@@ -52,11 +68,11 @@ func (s *Session) isDelayed(kind string, revision int64) bool {
 // arrived notes an event that is about to be held or sent.
 func (s *Session) arrived(kind string, revision int64) {
 	s.stubs.BeforeEvent(kind)
-	s.notified[kind] = true
+	s.usage.notified[kind] = true
 	if !s.isDelayed(kind, revision) {
 		return
 	}
-	s.fired = true
+	s.delay.onEffect()
 	if s.hold.until.IsZero() {
 		s.holdFor(s.delay.length)
 	}

@@ -13,26 +13,29 @@ import (
 type Interceptor interface {
 	// BeforeWrite precedes the write. If it sets Write.Error, the write is not performed.
 	BeforeWrite(*Write)
+	// LosesRequest reports whether BeforeWrite would lose the request of a command. It has no effect.
+	LosesRequest(*Write) bool
+	// BeforeRecord follows a write that was performed, once its effect is known. It may set Faulted.
+	BeforeRecord(*Write)
 	// AfterWrite follows a write that was performed and recorded, before the response.
 	AfterWrite(*Write)
 }
 
-// Write is one write of the controller while it is being served. The target is marked as Faulted. An Interceptor
-// that fails further writes must set their Faulted and Code, so that reports blame the fault for those errors.
+// Write is one write of the controller while it is being served. An Interceptor that fails writes must set their
+// Faulted and Code, so that reports blame the fault for those errors.
 type Write struct {
 	*protocol.WriteRecord
 	Resource string // such as "configmaps"
 	IsLock   bool   // it is addressed to a leader election lock
-	// IsTarget is set from the moment of Config.Trigger on, if this is its write. A write that changes nothing is
-	// never the target.
-	IsTarget bool
 	// Error, if set by the Interceptor, replaces the response.
 	Error *metav1.Status
 
 	exchange    *lockstep.Exchange
 	wouldChange func() bool
-	matches     bool // it counts as an occurrence of the target if it changes the state
 }
+
+// WouldChange predicts in BeforeWrite whether the write changes anything. The controller's webhooks may run.
+func (w *Write) WouldChange() bool { return w.wouldChange() }
 
 // GroupKind returns "apps/StatefulSet", or "/Pod" for the core group.
 func (w *Write) GroupKind() string { return w.Group + "/" + w.Kind }

@@ -35,6 +35,20 @@ func (s *Session) SetPhase(phase ServerPhase) {
 	}
 }
 
+// lockFailure is a period in which all requests for a leader election lock fail.
+type lockFailure struct {
+	until    time.Time
+	onEffect func()
+}
+
+// FailLocks begins such a period.
+func (s *Session) FailLocks(until time.Time, onEffect func()) {
+	s.lockFailure = lockFailure{until, onEffect}
+}
+
+// FailsLocks reports whether that period still lasts.
+func (s *Session) FailsLocks() bool { return s.World.Now().Before(s.lockFailure.until) }
+
 // noteRefusal slows down a client that retries without any pause, because that client would stop the clock.
 func (s *Session) noteRefusal() {
 	const refusalsWithoutPause, pause = 50, 10 * time.Second

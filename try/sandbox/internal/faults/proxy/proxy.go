@@ -137,8 +137,8 @@ func (s *Session) serve(q *request) *response {
 		return s.watch(q)
 	case info.Resource == "events":
 		return s.event(q)
-	case s.World.Now().Before(s.LocksFailUntil) && s.isForLock(q):
-		s.fired = true
+	case s.FailsLocks() && s.isForLock(q):
+		s.lockFailure.onEffect()
 		return errorResponse(Timeout())
 	case s.isBlackholed(q):
 		return s.blackhole(q.Exchange)

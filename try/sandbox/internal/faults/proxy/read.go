@@ -29,8 +29,8 @@ func (s *Session) read(q *request) *response {
 			result = older
 		}
 	}
-	if s.failsRead(q, result.Code) {
-		return errorResponse(s.readError(q))
+	if failure := s.failRead(q, result.Code); failure != nil {
+		return errorResponse(failure)
 	}
 	return result
 }

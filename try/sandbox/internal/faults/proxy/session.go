@@ -54,79 +54,93 @@ type Config struct {
 	Host        Host
 	Stubs       Stubs
 	Interceptor Interceptor
-	Trigger     *protocol.Trigger // decides Write.IsTarget; may be nil
-	MaxHold     time.Duration     // limits each period in which watch events are held
+	MaxHold     time.Duration // limits each period in which watch events are held
 	// OnlyWrites, if not nil, selects the only writes that get a response, apart from those to Leases.
 	OnlyWrites func(resource, namespace, name string) bool
 }
 
-// Session is the proxy's state for one run.
+// Session is the proxy's state for one run. A method that begins a fault takes onEffect, which it calls whenever that
+// fault has an effect.
 type Session struct {
 	*Proxy
 	// Trace has a line for each response and watch event; see protocol.Ended.log.
 	Trace []byte
-	// Until LocksFailUntil, all requests for a leader election lock fail.
-	LocksFailUntil time.Time
-	// LosesTarget announces that the Interceptor loses the request of the trigger's write.
-	LosesTarget bool
 	// IsCutOff, if not nil, selects the Pods whose kubelet does not answer. It takes NAMESPACE/NAME.
 	IsCutOff func(pod string) bool
 
 	host        Host
 	stubs       Stubs
 	interceptor Interceptor
-	moment      protocol.Trigger_Moment
 	maxHold     time.Duration
 	onlyWrites  func(resource, namespace, name string) bool
 
-	hasRequests, fired bool
-	writes             uint32
-	target             target
-	takeover           *Takeover // nil before BeginTakeover
-
-	watches           []*watch
-	watched, notified map[string]bool // by GROUP/KIND
-	hold              hold
-	delay             delay
-	listDelay         delay
-	stale             staleness
-	reads             directReads
-	disconnection     disconnection
-	outage            outage
-
-	senders map[*lockstep.Conn][]gostack.Process // the Go programs at the time of a connection's first write
+	writes uint32
+	usage  usage
+	outage outage
+	client
 
 	readsEvents bool
 	events      map[string]*response // those that are not stored, by name
 	deferred    []*upstream.Request  // their writes
 }
 
+// usage is what the controller has asked for in the whole run. The keys are GROUP/KIND.
+type usage struct {
+	watched, notified map[string]bool
+	read, listed      map[string]bool // see ReadDirectly and ListedCustom
+	staleReadable     map[string]bool
+	streamsLists      bool
+}
+
+// client is the state that ends with the controller's processes, including the faults of their connections.
+type client struct {
+	hasRequests bool
+	watches     []*watch
+	watched     map[string]bool                      // by GROUP/KIND
+	senders     map[*lockstep.Conn][]gostack.Process // the Go programs at the time of a connection's first write
+
+	takeover      *Takeover // nil before BeginTakeover
+	lockFailure   lockFailure
+	hold          hold
+	delay         delay
+	listDelays    []delay
+	stale         staleness
+	readFailures  []*ReadFailure
+	disconnection disconnection
+}
+
 // NewSession returns a session to assign to p.Session.
 func (p *Proxy) NewSession(c Config) *Session {
-	return &Session{
+	s := &Session{
 		Proxy:       p,
 		host:        c.Host,
 		stubs:       c.Stubs,
 		interceptor: c.Interceptor,
-		moment:      c.Trigger.GetMoment(),
 		maxHold:     c.MaxHold,
 		onlyWrites:  c.OnlyWrites,
-		target:      target{WriteTarget: c.Trigger.GetWrite()},
-		watched:     map[string]bool{},
-		notified:    map[string]bool{},
-		hold:        hold{repeats: map[string]int{}},
-		reads:       directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
-		stale:       staleness{readable: map[string]bool{}, served: map[string]bool{}},
-		senders:     map[*lockstep.Conn][]gostack.Process{},
-		events:      map[string]*response{},
+		usage: usage{
+			watched: map[string]bool{}, notified: map[string]bool{}, read: map[string]bool{}, listed: map[string]bool{},
+			staleReadable: map[string]bool{},
+		},
+		events: map[string]*response{},
+	}
+	s.Restarted()
+	return s
+}
+
+// Restarted ends the faults of the controller's connections, which must be closed. An outage and IsCutOff go on.
+func (s *Session) Restarted() {
+	s.client = client{
+		watched:       map[string]bool{},
+		senders:       map[*lockstep.Conn][]gostack.Process{},
+		hold:          hold{repeats: map[string]int{}},
+		stale:         staleness{served: map[string]bool{}},
+		disconnection: disconnection{closed: map[string]int{}},
 	}
 }
 
-// HasRequests reports whether the controller has made any request.
+// HasRequests reports whether the controller has made any request since Restarted.
 func (s *Session) HasRequests() bool { return s.hasRequests }
-
-// Fired reports whether a fault has affected a lock, a read or a watch, or deposed a leader.
-func (s *Session) Fired() bool { return s.fired }
 
 // Writes returns the number of writes attempted, except to locks.
 func (s *Session) Writes() uint32 { return s.writes }

@@ -31,16 +31,15 @@ type staleness struct {
 	stage     stage
 	only      string          // if not empty, no other GROUP/KIND is stale
 	version   int64           // the resourceVersion of the older state
-	readable  map[string]bool // kinds that were read at any resourceVersion
 	served    map[string]bool // kinds that were served from the older state
-	streams   bool
+	onEffect  func()
 	tolerated bool // some read has permitted the older state
 }
 
 // ServeStale serves the state at an older resourceVersion to the reads that permit it. kind is the only stale
-// GROUP/KIND, or empty for all kinds.
-func (s *Session) ServeStale(kind string, version int64) {
-	s.stale.stage, s.stale.only, s.stale.version = allKindsStale, kind, version
+// GROUP/KIND, or empty for all kinds. It requires that MayHoldEvents is false.
+func (s *Session) ServeStale(kind string, version int64, onEffect func()) {
+	s.stale = staleness{stage: allKindsStale, only: kind, version: version, served: map[string]bool{}, onEffect: onEffect}
 }
 
 func (s *staleness) affects(kind string) bool {
@@ -81,7 +80,7 @@ func (s *Session) staleVersionFor(q *request) int64 {
 		return 0
 	}
 	if oldest == 0 { // a new process knows no other version
-		s.stale.readable[q.kind] = true
+		s.usage.staleReadable[q.kind] = true
 	}
 	if !s.stale.affects(q.kind) || oldest > s.stale.version {
 		return 0
@@ -101,8 +100,8 @@ func (s *Session) refuseStreamingList(q *request) *response {
 	if !q.isSet("sendInitialEvents") || q.URL.Query().Get("resourceVersion") != "" {
 		return nil
 	}
-	s.stale.readable[q.kind] = true
-	s.stale.streams = true
+	s.usage.staleReadable[q.kind] = true
+	s.usage.streamsLists = true
 	if s.stale.version == 0 {
 		return nil
 	}
@@ -111,12 +110,12 @@ func (s *Session) refuseStreamingList(q *request) *response {
 }
 
 // StreamsLists reports whether the controller has asked for a consistent streaming list.
-func (s *Session) StreamsLists() bool { return s.stale.streams }
+func (s *Session) StreamsLists() bool { return s.usage.streamsLists }
 
 // servedStale notes a response from the older state. The first for each kind restarts the stage.
 func (s *Session) servedStale(q *request) {
 	kind := q.kind
-	s.fired = true
+	s.stale.onEffect()
 	if !s.stale.served[kind] {
 		s.stale.served[kind] = true
 		s.holdFor(stageDurations[s.stale.stage])
@@ -142,5 +141,5 @@ func (s *Session) endStaleStage() {
 
 // StaleReadable returns every GROUP/KIND that a stale-state fault could have affected, sorted.
 func (s *Session) StaleReadable() []string {
-	return slices.Sorted(maps.Keys(s.stale.readable))
+	return slices.Sorted(maps.Keys(s.usage.staleReadable))
 }

@@ -23,6 +23,7 @@ const (
 // always proceed.
 type Takeover struct {
 	takesOver     func(*lockstep.Process) bool
+	onEffect      func()
 	session       *Session
 	phase         Phase
 	firstElected  bool
@@ -33,8 +34,8 @@ type Takeover struct {
 }
 
 // BeginTakeover must precede the first write. takesOver reports whether a process is the second one.
-func (s *Session) BeginTakeover(takesOver func(*lockstep.Process) bool) *Takeover {
-	s.takeover = &Takeover{takesOver: takesOver, session: s, unguarded: map[string]bool{}}
+func (s *Session) BeginTakeover(takesOver func(*lockstep.Process) bool, onEffect func()) *Takeover {
+	s.takeover = &Takeover{takesOver: takesOver, onEffect: onEffect, session: s, unguarded: map[string]bool{}}
 	return s.takeover
 }
 
@@ -45,7 +46,7 @@ func (t *Takeover) Phase() Phase { return t.phase }
 func (t *Takeover) Enter(phase Phase) { t.phase = phase }
 
 // MarkFired records that the paused leader has lost its locks.
-func (t *Takeover) MarkFired() { t.session.fired = true }
+func (t *Takeover) MarkFired() { t.onEffect() }
 
 // Wake fails the first process's held writes, which limits the rate of its retries, and performs
 // the second one's if the phase permits. It reports whether any write was held.

@@ -186,21 +186,21 @@ func (s *Session) watch(q *request) *response {
 	w.holds = func(revision int64) bool { return s.holds(w, revision) }
 	w.arrived = func(revision int64) { s.arrived(q.kind, revision) }
 	w.sent = func(event []byte) { s.Note("an event of the watch "+q.URL.RequestURI(), event) }
-	s.watched[q.kind] = true
+	s.watched[q.kind], s.usage.watched[q.kind] = true, true
 	s.watches = append(s.watches, w)
 	defer func() { s.watches = slices.DeleteFunc(s.watches, func(other *watch) bool { return other == w }) }()
 	if s.disconnection.awaited == q.kind {
-		s.Disconnect(q.kind)
+		s.Disconnect(q.kind, s.disconnection.onEffect)
 	}
 	s.trace(q, 0, nil)
 	return s.Proxy.watch(q, w)
 }
 
-// IsWatched reports whether the controller has watched a kind, given as GROUP/KIND.
+// IsWatched reports whether the controller has watched a kind, given as GROUP/KIND, since Restarted.
 func (s *Session) IsWatched(kind string) bool { return s.watched[kind] }
 
 // Watched returns every GROUP/KIND that the controller has watched, sorted.
-func (s *Session) Watched() []string { return slices.Sorted(maps.Keys(s.watched)) }
+func (s *Session) Watched() []string { return slices.Sorted(maps.Keys(s.usage.watched)) }
 
 // Notified returns every GROUP/KIND for which a watch has had an event after its initial ones, sorted.
-func (s *Session) Notified() []string { return slices.Sorted(maps.Keys(s.notified)) }
+func (s *Session) Notified() []string { return slices.Sorted(maps.Keys(s.usage.notified)) }

@@ -65,7 +65,6 @@ func (s *Session) write(q *request) *response {
 func (s *Session) admit(a *Write) *metav1.Status {
 	a.Step = s.host.Step()
 	a.IsLock = s.host.IsLock(a.GroupKind(), a.Namespace, a.Name)
-	a.matches = s.target.matches(a.WriteRecord)
 	if !a.IsLock {
 		a.Stack = s.stackOf(a.exchange)
 	}
@@ -75,14 +74,15 @@ func (s *Session) admit(a *Write) *metav1.Status {
 	if !a.IsLock {
 		s.stubs.RecordExternal()
 	}
-	if s.World.Err() != nil { // that snapshot was the goal of a repeated run
+	hasCrashed := a.exchange.Conn.IsReleased
+	if hasCrashed() { // at the change that was just recorded
 		return Timeout()
 	}
-	if s.moment == protocol.Trigger_BEFORE_WRITE && a.matches && s.target.isNext() && a.wouldChange() {
-		s.target.count()
-		a.IsTarget, a.Faulted = true, true
-	}
+	a.Step = s.host.Step() // that change may have led to a step
 	s.interceptor.BeforeWrite(a)
+	if a.Error == nil && hasCrashed() {
+		return Timeout()
+	}
 	if a.Error != nil {
 		s.writes++
 		s.host.Record(a.WriteRecord)
@@ -95,11 +95,8 @@ func (s *Session) admit(a *Write) *metav1.Status {
 func (s *Session) complete(a *Write) *metav1.Status {
 	request := a.Verb + " " + a.exchange.URL.Path + " " + a.Name // before a generated name is known
 	isRenewal := !s.host.Observe(a.WriteRecord)
-	if isOccurrence := !isRenewal && a.matches && a.Changed; isOccurrence {
-		isTarget := s.target.count()
-		if isTarget && s.moment == protocol.Trigger_AFTER_WRITE {
-			a.IsTarget, a.Faulted = true, true
-		}
+	if !isRenewal {
+		s.interceptor.BeforeRecord(a)
 	}
 	if s.takeover != nil {
 		s.takeover.observe(a)

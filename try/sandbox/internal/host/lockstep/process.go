@@ -178,8 +178,7 @@ func (p *Process) closeOutputs() {
 
 func (p *Process) do(kind requestType, value uint64) status {
 	w := p.world
-	isPossible := w.Err() == nil || w.Err() == ErrHalted && kind == killRequest
-	if !isPossible || !slices.Contains(w.processes, p) {
+	if w.Err() != nil || !slices.Contains(w.processes, p) {
 		return status{}
 	}
 	s, err := w.machine.do(kind, p, value)

@@ -414,7 +414,7 @@ func (w *World) Relay(client, server *Conn, atBoundary func()) {
 		}
 		if hasRequest() {
 			endResponse()
-			if w.Err() != nil { // a World that is halted at this crash point must not see the request
+			if client.IsReleased() { // it has crashed at this boundary, so the server must not see the request
 				return
 			}
 			server.Write(client.in)

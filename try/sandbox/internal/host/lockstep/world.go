@@ -72,9 +72,6 @@ const (
 // ErrAborted is the error of a World after Abort.
 var ErrAborted = errors.New("the real time limit was reached")
 
-// ErrHalted is the error of a World between Halt and Resume.
-var ErrHalted = errors.New("the run was halted")
-
 // Real returns a World in real time. Call Reset before starting programs.
 func Real() *World { return &World{buffer: make([]byte, 256<<10)} }
 
@@ -122,7 +119,8 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	w.WasPreempted, w.HasSpun = false, false
 	w.FailedDials = nil
 	w.serverInput, w.podStarted = uptime, uptime
-	w.setOrder(order)
+	w.orderSeed, w.order = 0, nil
+	w.SetOrder(order)
 	var m machine
 	if w.Virtual() {
 		w.page.monotonic.Store(int64(uptime))
@@ -139,43 +137,34 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	return nil
 }
 
-func (w *World) setOrder(seed uint64) {
+// SetOrder replaces the order of Reset. Programs that have started keep the order of their threads.
+func (w *World) SetOrder(seed uint64) {
+	if seed == w.orderSeed {
+		return
+	}
 	w.order, w.orderSeed = nil, seed
 	if seed != 0 {
 		w.order = rand.New(rand.NewPCG(seed, 0))
 	}
 }
 
-// Halt stops all programs and tasks where they are. It may be called in a task, which goes on until it waits.
-func (w *World) Halt() { w.fail(ErrHalted) }
-
-// Resume continues a halted World as after a crash of the controller: it kills the Controllers, the Commands and
-// the Manager, and ends their tasks and connections. order is as in Reset, but older programs keep theirs.
-func (w *World) Resume(order uint64) error {
-	w.mu.Lock()
-	if w.err == ErrHalted {
-		w.err = nil
-	}
-	w.mu.Unlock()
-	w.setOrder(order)
-	hasCrashed := func(p *Process) bool { return p != nil && (p.isForeground() || p.Role == Manager) }
-	for _, p := range slices.Clone(w.processes) {
-		if hasCrashed(p) {
-			p.Kill()
+// Disconnect ends the tasks and connections of the Controllers, which must be dead. None of their pending requests
+// is served. A task may call it. One that is running goes on until it waits.
+func (w *World) Disconnect() {
+	isController := func(p *Process) bool { return p != nil && p.Role == Controller }
+	for _, c := range slices.Clone(w.conns) {
+		if isController(c.Owner) {
+			c.out = nil
+			c.Close()
 		}
 	}
 	for _, t := range slices.Clone(w.tasks) {
-		if hasCrashed(t.owner) {
+		t.isAbandoned = isController(t.owner)
+		if isWaiting := t.ready != nil; isWaiting && t.isAbandoned {
 			w.remove(t)
 			t.stop()
 		}
 	}
-	for _, c := range slices.Clone(w.conns) {
-		if hasCrashed(c.Owner) {
-			c.Close()
-		}
-	}
-	return w.Err()
 }
 
 // Close kills all programs, and ends all tasks and connections.
@@ -251,13 +240,15 @@ type task struct {
 	yield  func(struct{}) bool
 	weight int
 
+	isAbandoned bool // see Disconnect
+
 	ready func() bool // nil while it runs
 	rank  Rank
 	since int
 	until time.Duration // the monotonic time at which WaitFor ends; 0 in any other wait
 }
 
-// errStopped unwinds a task at the end of a run.
+// errStopped unwinds a task at the end of a run, or after Disconnect.
 var errStopped = errors.New("stopped")
 
 // Always is the condition of a task that only waits to be chosen.
@@ -293,7 +284,7 @@ func (w *World) Wait(rank Rank, ready func() bool) {
 	w.waits++
 	t.ready, t.rank = ready, rank
 	t.since = w.waits
-	if !t.yield(struct{}{}) {
+	if t.isAbandoned || !t.yield(struct{}{}) {
 		panic(errStopped)
 	}
 }

@@ -27,14 +27,14 @@ type Start struct {
 	Variables map[string]string // for all processes
 	Namespace string            // of a process without a Deployment
 
-	Replacements uint32             // as Snapshot.pod_replacements
-	Kept         []*protocol.OwnPod // from kubelet.Replica.Kept; empty in new Pods
+	Replacements uint32           // as Snapshot.pod_replacements
+	Previous     *kubelet.Replica // as in kubelet.ReplicaSpec
 }
 
 // Replica returns the Pods and the certificate of a replica. The caller fills in the other fields. An empty
 // command is an input error.
 func (p *Pods) Replica(start Start) (kubelet.ReplicaSpec, error) {
-	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Invalid: p.invalid, Kept: start.Kept}
+	spec := kubelet.ReplicaSpec{Certificate: p.certificate, Invalid: p.invalid, Previous: start.Previous}
 	var deployments []*ownDeployment // one for each of spec.Pods
 	for i, c := range p.containers {
 		if !slices.Contains(deployments, c.deployment) {

@@ -99,11 +99,8 @@ func New(config Config) *Kubelet {
 	}
 }
 
-// Attach begins a run. The Pods of the last one go on, unless Reset has been called. Its Replicas end.
-func (k *Kubelet) Attach(run Run) {
-	k.killReplicas()
-	k.run, k.lostNode = run, ""
-}
+// Attach begins a run.
+func (k *Kubelet) Attach(run Run) { k.run, k.lostNode = run, "" }
 
 // SetLostNode keeps the Pods of a node from seeing any change of the stored objects, even their own deletion.
 // The name "" undoes that.
@@ -258,7 +255,7 @@ const stubHeadStart = time.Second
 // stubLimit is the time that a stub may take if it must run to its end.
 const stubLimit = time.Hour
 
-// Start starts a Pod's programs. In real time, no run can be repeated, so a stub runs alone to its end. The
+// Start starts a Pod's programs. In real time, a stub runs alone to its end. The
 // error is one of the sandbox: a container that cannot start has that in its status.
 func (k *Kubelet) Start(stored *unstructured.Unstructured, address string) error {
 	command, limit := "", stubHeadStart

@@ -60,8 +60,8 @@ type ReplicaSpec struct {
 	// Certificate and Invalid are as in podfiles.Container. The certificate also fills an empty WebhookCertDir.
 	Certificate map[string][]byte
 	Invalid     []string
-	// Kept is empty for new Pods. Otherwise it is from the Replica whose containers restart, with one for each Pod.
-	Kept []*protocol.OwnPod
+	// Previous is the killed Replica whose containers restart, or nil for new Pods.
+	Previous *Replica
 
 	Network     *isolate.Network // shared by its Pods; nil for that of the sandbox
 	Credentials Credentials
@@ -69,7 +69,7 @@ type ReplicaSpec struct {
 }
 
 // Replica holds the controller's Pods from their start to their first exit. Unlike an application's containers,
-// these have no probes, and restart all at once: the caller starts another Replica with what this one has Kept.
+// these have no probes, and restart all at once: the caller starts another Replica with this one as its Previous.
 // It implements replicas.Process.
 type Replica struct {
 	kubelet *Kubelet
@@ -78,9 +78,6 @@ type Replica struct {
 	started []*instance // without the init containers that have succeeded
 	ended   *instance   // the first of them to exit, once that is noticed
 	files   uint64      // the digest of its persistent files, at its start or at the last NoteControllerFiles
-
-	kept    []*protocol.OwnPod // at Kill
-	keptErr error
 
 	isPaused, isTerminating, isKilled bool
 }
@@ -91,11 +88,11 @@ func (k *Kubelet) StartReplica(spec ReplicaSpec) (*Replica, error) {
 	r := &Replica{kubelet: k, spec: spec}
 	k.replicas = append(k.replicas, r)
 	for i, one := range spec.Pods {
-		var kept *protocol.OwnPod
-		if len(spec.Kept) > 0 {
-			kept = spec.Kept[i]
+		var previous *pod
+		if spec.Previous != nil {
+			previous = spec.Previous.pods[i]
 		}
-		if err := r.addPod(one, kept); err != nil {
+		if err := r.addPod(one, previous); err != nil {
 			r.Kill()
 			return nil, err
 		}
@@ -124,15 +121,12 @@ func (k *Kubelet) NoteControllerFiles() (haveChanged bool) {
 
 // Kept returns the value of Snapshot.own_pods, also after Kill. It is empty if the Pods are as good as new.
 func (r *Replica) Kept() ([]*protocol.OwnPod, error) {
-	if r.isKilled {
-		return r.kept, r.keptErr
-	}
 	var all []*protocol.OwnPod
 	isNew := true
 	for _, p := range r.pods {
-		files, err := p.scratch.save()
+		files, err := p.scratch.digest()
 		if err != nil {
-			return nil, fmt.Errorf("saving the controller's emptyDir: %w", err)
+			return nil, fmt.Errorf("reading the controller's emptyDir: %w", err)
 		}
 		all = append(all, &protocol.OwnPod{Initialized: p.initialized, Files: files})
 		isNew = isNew && p.initialized == 0 && files == ""
@@ -158,8 +152,8 @@ func (r *Replica) ChangedFiles() (all []string, err error) {
 	return all, nil
 }
 
-// addPod takes nil for a new Pod.
-func (r *Replica) addPod(own ControllerPod, kept *protocol.OwnPod) (err error) {
+// addPod takes the Pod whose containers restart, or nil.
+func (r *Replica) addPod(own ControllerPod, previous *pod) (err error) {
 	k := r.kubelet
 	k.starts++
 	p := &pod{
@@ -171,11 +165,11 @@ func (r *Replica) addPod(own ControllerPod, kept *protocol.OwnPod) (err error) {
 	}
 	p.init = p.containersFor(p.spec.Spec.InitContainers, own.Processes)
 	p.main = p.containersFor(p.spec.Spec.Containers, own.Processes)
-	p.scratch, p.initialized = newScratch(p), kept.GetInitialized()
-	r.pods = append(r.pods, p)
-	if err := p.scratch.restore(kept.GetFiles()); err != nil {
-		return fmt.Errorf("restoring the controller's emptyDir: %w", err)
+	p.scratch = newScratch(p)
+	if previous != nil {
+		p.scratch, p.initialized = previous.scratch, previous.initialized
 	}
+	r.pods = append(r.pods, p)
 	hasSucceeded := func(c *container) bool { return !c.isSidecar() && slices.Contains(p.init[:p.initialized], c) }
 	return r.start(slices.DeleteFunc(p.all(), hasSucceeded))
 }
@@ -298,12 +292,11 @@ func (r *Replica) Terminate() {
 	}
 }
 
-// Kill ends all containers, and discards their files apart from persistent volumes and Kept. It may be repeated.
+// Kill ends all containers, and discards their files apart from persistent and scratch volumes. It may be repeated.
 func (r *Replica) Kill() {
 	if r.isKilled {
 		return
 	}
-	r.kept, r.keptErr = r.Kept()
 	r.isKilled, r.ended = true, cmp.Or(r.ended, r.firstEnded())
 	for _, in := range r.started {
 		in.kill()

@@ -1,6 +1,8 @@
 package kubelet
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -15,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// chunkBytes is the unit in which files are stored, so that the versions of a log or a database share most blobs.
-const chunkBytes = 16 << 10
+// scratchDir holds a directory for each Pod of the controller, with its scratch volumes.
+const scratchDir = "scratch"
 
 // A file of at least largeBytes is not read again while its size and its times stay. That needs a last change
 // that is older than clockTick, because the kernel gives changes within one tick the same time.
@@ -25,9 +27,9 @@ const (
 	clockTick  = 50 * time.Millisecond
 )
 
-// scratch saves and restores the volumes that outlast a Pod's containers, but not the Pod.
+// scratch follows the volumes that outlast a Pod's containers, but not the Pod.
 type scratch struct {
-	store   Store
+	id      string   // names its directory in scratchDir
 	root    string   // contains the volumes
 	volumes []string // the names of their directories, which need not exist
 
@@ -43,11 +45,8 @@ type listing map[string]scratchEntry
 type scratchEntry struct {
 	Path    string
 	Mode    fs.FileMode
-	Content string // a link's target, or the digest of the lines that name a regular file's chunks
+	Content string // a link's target, or the digest of a regular file
 }
-
-// entryFormat is that of a saved scratchEntry. Unlike JSON, it keeps a name that is not UTF-8.
-const entryFormat = "%q %o %q\n"
 
 type largeFile struct {
 	inode   uint64
@@ -56,7 +55,7 @@ type largeFile struct {
 	content string
 }
 
-// list also stores the contents of the files. In real time, those may vanish meanwhile.
+// list reads the files. In real time, those may vanish meanwhile.
 func (s *scratch) list() (listing, error) {
 	found := listing{}
 	visit := func(path string, entry fs.DirEntry, err error) error {
@@ -104,25 +103,21 @@ func (s *scratch) contentOf(path string) (digest string, err error) {
 		return now.content, nil
 	}
 	isSettled := time.Since(time.Unix(info.Ctim.Unix())) > clockTick
-	if now.content, err = s.saveChunks(path); err == nil && isSettled && info.Size >= largeBytes {
+	if now.content, err = digestOfFile(path); err == nil && isSettled && info.Size >= largeBytes {
 		s.large[path] = now
 	}
 	return now.content, err
 }
 
-func (s *scratch) saveChunks(path string) (digest string, err error) {
-	data, err := os.ReadFile(path)
+func digestOfFile(path string) (string, error) {
+	file, err := os.Open(path)
 	if err != nil {
 		return "", err
 	}
-	var lines []byte
-	for chunk := range slices.Chunk(data, chunkBytes) {
-		if digest, err = s.store.SaveBlob(chunk); err != nil {
-			return "", err
-		}
-		lines = append(lines, digest+"\n"...)
-	}
-	return s.store.SaveBlob(lines)
+	defer file.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, file)
+	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
 // prepare calls create, which sets up a container. The files that it adds do not count as written.
@@ -143,7 +138,7 @@ func (s *scratch) prepare(create func() error) error {
 	return err
 }
 
-// changes returns the paths that have changed since the last call of changes, save or restore, sorted.
+// changes returns the paths that have changed since the last call of changes or digest, sorted.
 func (s *scratch) changes() (paths []string, err error) {
 	before := s.noted
 	if s.noted, err = s.list(); err != nil {
@@ -160,89 +155,21 @@ func (s *scratch) changes() (paths []string, err error) {
 	return slices.Compact(paths), nil
 }
 
-// save returns the value of protocol.OwnPod.files.
-func (s *scratch) save() (digest string, err error) {
+// digest returns the value of protocol.OwnPod.files.
+func (s *scratch) digest() (_ string, err error) {
 	if s.noted, err = s.list(); err != nil || maps.Equal(s.noted, s.prepared) {
 		return "", err
 	}
-	var lines []byte
+	sum := sha256.New()
 	for _, path := range slices.Sorted(maps.Keys(s.noted)) {
-		lines = fmt.Appendf(lines, entryFormat, path, s.noted[path].Mode, s.noted[path].Content)
+		fmt.Fprintf(sum, "%q %o %q\n", path, s.noted[path].Mode, s.noted[path].Content)
 	}
-	return s.store.SaveBlob(lines)
+	return hex.EncodeToString(sum.Sum(nil)[:16]), nil
 }
 
-// restore fills the empty volumes from a result of save.
-func (s *scratch) restore(digest string) error {
-	if digest == "" {
-		return nil
-	}
-	text, err := s.store.Blob(digest)
-	if err != nil {
-		return err
-	}
-	var entries []scratchEntry
-	for line := range strings.Lines(string(text)) {
-		var one scratchEntry
-		if _, err := fmt.Sscanf(line, entryFormat, &one.Path, &one.Mode, &one.Content); err != nil {
-			return err
-		}
-		entries = append(entries, one)
-		path := filepath.Join(s.root, one.Path)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), s.create(path, one)); err != nil {
-			return err
-		}
-		s.noted[one.Path] = one
-	}
-	for _, one := range slices.Backward(entries) { // a directory may be read-only
-		if one.Mode.Type() != fs.ModeSymlink {
-			err = errors.Join(err, os.Chmod(filepath.Join(s.root, one.Path), one.Mode))
-		}
-	}
-	return err
-}
-
-func (s *scratch) create(path string, one scratchEntry) error {
-	switch one.Mode.Type() {
-	case fs.ModeDir:
-		return os.Mkdir(path, 0o700)
-	case fs.ModeSymlink:
-		return os.Symlink(one.Content, path)
-	case fs.ModeSocket:
-		return unix.Mknod(path, unix.S_IFSOCK, 0)
-	case fs.ModeNamedPipe:
-		return unix.Mkfifo(path, 0)
-	}
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(s.writeChunks(file, one.Content), file.Close())
-}
-
-func (s *scratch) writeChunks(to io.Writer, digest string) error {
-	lines, err := s.store.Blob(digest)
-	if err != nil {
-		return err
-	}
-	for name := range strings.FieldsSeq(string(lines)) {
-		chunk, err := s.store.Blob(name)
-		if err != nil {
-			return err
-		}
-		if _, err := to.Write(chunk); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// newScratch returns the scratch volumes of a Pod, whose directory must exist.
+// newScratch returns the volumes of a new Pod.
 func newScratch(p *pod) *scratch {
-	s := &scratch{
-		store: p.kubelet.Store, root: filepath.Join(p.dir, volumesDir),
-		prepared: listing{}, noted: listing{}, large: map[string]largeFile{},
-	}
+	s := &scratch{id: p.id, root: filepath.Join(p.kubelet.Dir, scratchDir, p.id), prepared: listing{}, noted: listing{}, large: map[string]largeFile{}}
 	for _, v := range p.spec.Spec.Volumes {
 		if isScratch(v.VolumeSource) {
 			s.volumes = append(s.volumes, fileNameOf(v.Name))

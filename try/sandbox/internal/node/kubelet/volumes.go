@@ -150,6 +150,8 @@ func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured
 		return k.makeDirectory(lastingDir, "volume-"+cmp.Or(bound, string(objects[i].GetUID())))
 	case spec.HostPath != nil:
 		return k.makeDirectory(lastingDir, "node")
+	case p.scratch != nil && isScratch(spec.VolumeSource):
+		return k.makeDirectory(scratchDir, p.scratch.id, spec.Name)
 	case endsWithPod(spec.VolumeSource):
 		return k.makeDirectory("pods", p.id, volumesDir, spec.Name)
 	}

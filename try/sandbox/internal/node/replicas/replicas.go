@@ -72,7 +72,7 @@ type Config struct {
 	Disturb func()
 	// LastChange returns the time of the last relevant change.
 	LastChange func(now time.Time) time.Time
-	// HasRequests reports whether any process of the run has reached the API server.
+	// HasRequests reports whether any process has reached the API server since Clear.
 	HasRequests func() bool
 	// HasBacklog reports whether the built-in controllers have work.
 	HasBacklog func() bool
@@ -137,6 +137,16 @@ func (s *Set) RestartNow(one *Replica) error {
 	one.Process.Kill()
 	return s.launch(one)
 }
+
+// Kill ends all processes at once.
+func (s *Set) Kill() {
+	for _, one := range s.all {
+		one.Process.Kill()
+	}
+}
+
+// Clear follows Kill, and forgets the replicas with their back-offs. Restarts and ExcuseExits still count.
+func (s *Set) Clear() { *s = Set{config: s.config, restarts: s.restarts, excusedUntil: s.excusedUntil} }
 
 // All returns the replicas in the order of their creation. Callers must not modify the list.
 func (s *Set) All() []*Replica { return s.all }

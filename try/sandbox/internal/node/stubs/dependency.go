@@ -29,10 +29,6 @@ type dependency struct {
 	initialPasswords int // the value of traffic.Unknown before any request
 }
 
-// keepsRunning reports whether the dependency outlasts the controller's crashes. Its state is then restored by
-// repeating the history.
-func (d *dependency) keepsRunning() bool { return d.command != "" && d.restoreCommand == "" }
-
 // title names the dependency within a sentence.
 func (d *dependency) title() string {
 	if d.setting == postgresTitle {

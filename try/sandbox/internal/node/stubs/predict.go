@@ -57,14 +57,6 @@ func (r *Run) SaveKnownCommits() (digest string, err error) {
 // WasMispredicted reports whether the run has failed with ErrMispredicted, even if it was over by then.
 func (r *Run) WasMispredicted() bool { return r.wasMispredicted }
 
-// Confirm makes a dump if the state is a prediction. It returns ErrMispredicted if they differ.
-func (r *Run) Confirm() error {
-	if !r.isUnconfirmed {
-		return nil
-	}
-	return r.saveAfterPrediction()
-}
-
 // keyOf identifies the traffic that may still have an effect, and the state that it has met.
 func (r *Run) keyOf() string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(append(r.stubs.dependency.traffic.History(), r.stubs.dump...)))

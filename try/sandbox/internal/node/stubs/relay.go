@@ -22,7 +22,7 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 			if r != nil {
 				r.beforeRequest()
 			}
-			if s.world.Err() != nil { // the controller may have crashed meanwhile
+			if client.IsReleased() { // the controller may have crashed meanwhile
 				return
 			}
 			server.Write(request)

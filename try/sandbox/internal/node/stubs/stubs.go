@@ -1,6 +1,6 @@
 // Package stubs runs the user's programs that stand in for everything outside the API server: the
-// external dependency, the application, and commands in Pods. It saves and restores their state
-// as the external state of a snapshot, and reports its changes during a run.
+// external dependency, the application, and commands in Pods. It saves their state as the external
+// state of a snapshot, resets it before each run, and reports its changes during a run.
 //
 // See docs/internals/try.md#pods.
 package stubs
@@ -168,12 +168,12 @@ func (s *Stubs) openDependency(c *protocol.Campaign) error {
 	cache := filepath.Join(root, "cache")
 	d.environment = append(d.environment, "CACHE_DIR="+cache)
 	s.dependency = d
-	s.watchesCommits = d.command != "" && d.dumpCommand != "" && (d.keepsRunning() || c.GetThorough())
+	s.watchesCommits = d.command != "" && d.dumpCommand != ""
 	return os.Mkdir(cache, 0o755)
 }
 
-// NeedsHistory reports whether Load cannot restore the dependency.
-func (s *Stubs) NeedsHistory() bool { return s.dependency.keepsRunning() }
+// HasHiddenState reports whether a dependency runs whose state no dump shows.
+func (s *Stubs) HasHiddenState() bool { return s.dependency.command != "" && !s.watchesCommits }
 
 // WatchesCommits reports whether each response of the dependency may be a crash point. The controller's
 // connections to it must then go through RelayDependency.
@@ -268,7 +268,7 @@ func (s *Stubs) saveJSON(value any) (digest string, err error) {
 	return s.store.SaveBlob(text.Bytes())
 }
 
-// Load restores the result of Save, and starts the dependency and the application stub. The World must
+// Load restores the initial state, and starts the dependency and the application stub. The World must
 // have no programs. Time may pass.
 func (s *Stubs) Load(state *protocol.Snapshot) error {
 	saved, err := s.savedIn(state)

@@ -33,6 +33,10 @@ type series struct {
 	minGap     time.Duration
 	maxGap     time.Duration
 	isPeriodic bool // whether the last change was accepted as a repetition
+
+	// See Tracker.Forget.
+	wasRecurring bool
+	successor    *series
 }
 
 func (s *series) add(round int, now time.Time, value string, countLimit int) {
@@ -73,6 +77,11 @@ func (s *series) isCounting() bool { return s.lastCount == s.lastRound }
 
 // recurs reports whether the series is periodic and has not stopped.
 func (s *series) recurs(now time.Time) bool { return s.isPeriodic && !s.hasStopped(now) }
+
+// isEndless is like recurs, but looks beyond a restart of the controller.
+func (s *series) isEndless(now time.Time) bool {
+	return s.wasRecurring || s.recurs(now) || s.successor != nil && s.successor.isEndless(now)
+}
 
 func (s *series) hasStopped(now time.Time) bool { return now.Sub(s.last) > 2*s.maxGap }
 

@@ -23,6 +23,7 @@ type key struct {
 type Tracker struct {
 	horizon  time.Duration
 	series   map[key]*series
+	earlier  map[key]*series // those that Forget has ended
 	round    int
 	relevant time.Time // the start of the horizon
 	origin   time.Time // jumps grow with the time since this point
@@ -44,6 +45,20 @@ func (t *Tracker) NextStep(now time.Time) {
 	t.Restart(now)
 }
 
+// Forget restarts the horizon for a new process, which must show again which of its changes recur. An earlier write
+// is periodic if its changes were recurring by now, or if the new process makes them recur.
+func (t *Tracker) Forget(now time.Time) {
+	if t.earlier == nil {
+		t.earlier = map[key]*series{}
+	}
+	for k, s := range t.series {
+		s.wasRecurring, t.earlier[k] = s.recurs(now), s
+	}
+	clear(t.series)
+	t.lastJump = 0
+	t.Restart(now)
+}
+
 // Jumped records a clock jump. Changes repeat on a timer only if a jump separates them.
 func (t *Tracker) Jumped(length time.Duration) {
 	t.round++
@@ -60,7 +75,7 @@ type Write struct {
 
 // IsPeriodic reports whether the write only repeated changes that are still recurring.
 func (w Write) IsPeriodic(now time.Time) bool {
-	isFinite := func(s *series) bool { return !s.recurs(now) }
+	isFinite := func(s *series) bool { return !s.isEndless(now) }
 	return !w.isEarly && len(w.series) > 0 && !slices.ContainsFunc(w.series, isFinite)
 }
 
@@ -110,6 +125,10 @@ func (t *Tracker) add(now time.Time, c Change) *series {
 func (t *Tracker) seriesOf(k key, c Change) *series {
 	if t.series[k] == nil {
 		t.series[k] = &series{family: c.family(), values: map[[32]byte]bool{}, names: map[string]bool{}}
+		if earlier := t.earlier[k]; earlier != nil {
+			earlier.successor = t.series[k]
+			delete(t.earlier, k)
+		}
 	}
 	return t.series[k]
 }

@@ -91,13 +91,19 @@ type Locks struct {
 
 // NewLocks returns a tracker for processes on the named host. stored holds the known locks.
 func NewLocks(hostname string, stored []*unstructured.Unstructured) *Locks {
-	l := &Locks{hostname: hostname, known: map[Key]Lock{}, awaited: map[Key]time.Time{}, renewals: map[Key]int{}}
+	l := &Locks{}
+	l.Reset(hostname, stored)
+	return l
+}
+
+// Reset forgets all but the names of Expect. Its arguments are those of NewLocks.
+func (l *Locks) Reset(hostname string, stored []*unstructured.Unstructured) {
+	*l = Locks{hostname: hostname, expected: l.expected, known: map[Key]Lock{}, awaited: map[Key]time.Time{}, renewals: map[Key]int{}}
 	for _, o := range stored {
 		if lock, ok := Parse(o); ok {
 			l.known[KeyOf(o)] = lock
 		}
 	}
-	return l
 }
 
 // Expect makes Leases count as locks from their first write on. names are the Leases of an earlier run,

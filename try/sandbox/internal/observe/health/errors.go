@@ -48,6 +48,18 @@ func NewErrors() *Errors {
 	}
 }
 
+// Restarted forgets the errors of the controller, but not those of the built-in controllers.
+func (e *Errors) Restarted() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.hasWorked, e.lastError, e.failedWatch = false, nil, ""
+	clear(e.panics)
+	clear(e.logged)
+	clear(e.needed)
+	clear(e.listed)
+	clear(e.refused)
+}
+
 // Advance records a clock jump.
 func (e *Errors) Advance(d time.Duration) {
 	e.mu.Lock()

@@ -237,6 +237,14 @@ func (j *Journal) Jumped(length time.Duration) {
 // NextStep forgets which writes have been attempted without an effect.
 func (j *Journal) NextStep(now time.Time) { j.attempts = convergence.NewTracker(j.horizon, now) }
 
+// Restarted forgets what the controller has repeated, because another process takes its place.
+func (j *Journal) Restarted(now time.Time) {
+	j.tracker.Forget(now)
+	j.attempts.Forget(now)
+	clear(j.repeats)
+	clear(j.loops)
+}
+
 // LockKeys returns the value of Snapshot.locks.
 func (j *Journal) LockKeys() (keys []string) {
 	for key, o := range j.objects {

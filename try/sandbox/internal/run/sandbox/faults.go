@@ -2,15 +2,15 @@ package sandbox
 
 import "stopgap.dev/sandbox/internal/faults/actions"
 
-// startFaults connects the fault to the parts of the run, just before the controller starts.
-func (r *run) startFaults(staleVersion int64) {
+// connectFaults gives the faults the parts of the run.
+func (r *run) connectFaults() {
 	s := r.sandbox
-	r.faults.Start(&actions.Run{
+	r.faults.Attach(&actions.Run{
 		World:        s.world,
 		Horizon:      s.horizon,
 		State:        r.state,
 		Kinds:        s.kinds,
-		StaleVersion: staleVersion,
+		Controller:   r,
 		Session:      r.session,
 		Replicas:     r.replicas,
 		Leadership:   r.leadership,
@@ -23,6 +23,7 @@ func (r *run) startFaults(staleVersion int64) {
 		RunningPods:  r.runningPods,
 		IsGiven:      s.given.Has,
 		View:         r.view,
+		VersionAfter: r.versionAfter,
 		Admin:        r.admin,
 		Record:       r.Record,
 		Touch:        r.touch,
@@ -32,6 +33,13 @@ func (r *run) startFaults(staleVersion int64) {
 		Check:        r.check,
 		IsOver:       r.isOver,
 	})
+}
+
+// versionAfter implements actions.Run.VersionAfter.
+func (r *run) versionAfter(writes uint32) int64 {
+	state, err := r.sandbox.snapshots.Load(r.names[writes])
+	r.check(err)
+	return int64(state.GetVersion())
 }
 
 // touch implements actions.Run.Touch.

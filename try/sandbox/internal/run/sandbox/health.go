@@ -107,7 +107,7 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 // observations returns the value of Ended.observations.
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
-	all.Views, all.Impact, all.WritesBeforeFault = r.views, r.faults.Impact(), r.faults.WritesBefore()
+	all.Views, all.Impact = r.views, r.faults.Impact()
 	all.Premises = r.sandbox.checks.Describe(r.premises)
 	all.MissingFeatures = append(r.missing.Sorted(r.sandbox.cluster.HasManager()), r.sandbox.pods.SkippedContainers()...)
 	if r.reviewsTokens.Load() {

@@ -56,7 +56,7 @@ func (u *setUp) install() (err error) {
 	}
 	s.companions.locks = map[election.Key]bool{}
 	in := &installer{setUp: u, hooks: map[*manifest.Manifest]*unstructured.Unstructured{}}
-	if in.run, err = begin(s, setUpRequest(u.request, before), runOptions{isInstall: true, onlyWrites: in.permits}); err != nil {
+	if in.run, err = begin(s, setUpRequest(u.request), runOptions{snapshot: before, isInstall: true, onlyWrites: in.permits}); err != nil {
 		return err
 	}
 	err = in.takeSteps()

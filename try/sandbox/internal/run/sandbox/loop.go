@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -22,17 +23,24 @@ func (r *run) loop() {
 		if r.probe != nil && r.probe.Update() {
 			return
 		}
+		if r.starts.phase == killed {
+			r.restart()
+			continue
+		}
 		hasActed := r.act() || r.recorder.ServeWaiting()
-		if !hasActed && !r.isOver() {
+		if !hasActed && !r.isInterrupted() {
 			r.jumpOrConverge()
 		}
 	}
 }
 
-// settle runs the system until it is idle. It returns false if the run is over.
+// settle runs the system until it is idle or the controller is killed. It returns false if the run is over.
 func (r *run) settle() bool {
 	world := r.sandbox.world
-	world.Settle(func() bool { return !r.isOver() })
+	world.Settle(func() bool {
+		r.limitGracePeriod()
+		return !r.isInterrupted()
+	})
 	return r.check(world.Err()) && !r.isOver()
 }
 
@@ -44,7 +52,7 @@ func (r *run) act() bool {
 	if r.faults.Act() || r.steps.ApplyDue() {
 		return true
 	}
-	if isStuck := r.replicas.FollowStartup(); isStuck {
+	if isStuck := r.replicas.FollowStartup(); isStuck && !r.replicas.IsTerminating() {
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
 	if r.fireShortTimer() {
@@ -82,9 +90,9 @@ func (r *run) holdsEventsForPod() bool {
 func (r *run) superviseReplicas() bool {
 	if r.replicas.IsTerminating() {
 		if r.replicas.HasTerminated() {
-			r.stop(ending(protocol.Ended_TERMINATED))
+			r.Crash(actions.Restart{})
 		}
-		return r.isOver()
+		return r.isInterrupted()
 	}
 	event, err := r.replicas.Supervise()
 	r.check(err)
@@ -192,9 +200,10 @@ func (r *run) advance(d time.Duration) {
 		r.stage.Waited(began, passed)
 	}
 	r.errors.Advance(passed)
+	r.starts.busySteps = 0
 }
 
-// beginStage starts the period from the start of the run, or from a workload step, to a convergence point.
+// beginStage starts the period from a start of the controller, or from a workload step, to a convergence point.
 func (r *run) beginStage() {
 	now := r.Now()
 	r.stage = convergence.NewStage(now)
@@ -239,7 +248,10 @@ func (r *run) converge(isEarly bool) {
 		r.declineShortHorizon()
 		return
 	}
-	if (r.saveOwnPods() || r.origin() != nil) && !r.isOver() { // the programs have gone on since the last change
+	if r.isInterrupted() || r.replicas.IsTerminating() { // a fault has followed a write during the verification
+		return
+	}
+	if r.saveOwnPods() || r.hasHiddenState() { // the programs have gone on since the last change
 		r.Save()
 	}
 	if r.isOver() {
@@ -262,7 +274,7 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 	for len(r.longestWaitMs) <= int(r.state.StepsDone) {
 		r.longestWaitMs = append(r.longestWaitMs, longestWait.Milliseconds())
 	}
-	point.Snapshot = r.name // usually that of the last change; a newer one gives restarts an extra horizon
+	point.Snapshot = r.name // usually that of the last change
 	point.Step = r.state.StepsDone
 	point.Writes = r.journal.Flushed()
 	point.DelayMs = r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds()
@@ -277,6 +289,7 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
 	}
 	r.send(point)
+	r.faults.Converged()
 }
 
 // continueWorkload follows a convergence point.

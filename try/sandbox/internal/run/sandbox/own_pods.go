@@ -13,42 +13,40 @@ import (
 
 // These methods follow the controller's own Pods across restarts. See docs/internals/try.md#pods.
 
-// enterOwnPods gives the controller the Pods of a restored state, or their successors.
-func (s *sandbox) enterOwnPods(state *protocol.Snapshot, replacesPod bool) error {
-	if replacesPod {
-		state.OwnPods = nil
-		state.PodReplacements++
-		for _, next := range s.pods.Successors(state.PodReplacements, s.world.Now()) {
-			if err := s.snapshots.ReplacePod(next.Replaces, next.Pod); err != nil {
-				return fmt.Errorf("replacing the controller's Pod: %w", err)
-			}
+// replacePods gives the killed controller new Pods. That is no write of the run.
+func (r *run) replacePods() error {
+	s := r.sandbox
+	clear(r.latest)
+	r.state.OwnPods = nil
+	r.state.PodReplacements++
+	for _, next := range s.pods.Successors(r.state.PodReplacements, r.Now()) {
+		if err := s.snapshots.ReplacePod(next.Replaces, next.Pod); err != nil {
+			return fmt.Errorf("replacing the controller's Pod: %w", err)
 		}
 	}
-	s.snapshots.Aliases = s.pods.Aliases(state.PodReplacements)
+	r.journal.Skip(s.snapshots.ByKey())
+	r.lineage = s.pods.Lineage(r.state.PodReplacements)
+	return s.nameOwnPods(r.state.PodReplacements)
+}
+
+// nameOwnPods sets the host names and the aliases after a number of replacements.
+func (s *sandbox) nameOwnPods(replacements uint32) error {
+	s.snapshots.Aliases = s.pods.Aliases(replacements)
 	if s.pods.First() == nil {
 		return nil
 	}
-	return s.network.NameHosts(s.pods.Names(state.PodReplacements))
-}
-
-// keptBy returns what the Pods of a replica would keep if their containers restarted now.
-func (r *run) keptBy(replica int) []*protocol.OwnPod {
-	latest := r.latest[replica]
-	if latest == nil && replica == 0 {
-		return r.state.OwnPods
-	}
-	if latest == nil {
-		return nil
-	}
-	kept, err := latest.Kept()
-	r.check(err)
-	return kept
+	return s.network.NameHosts(s.pods.Names(replacements))
 }
 
 // saveOwnPods updates Snapshot.own_pods, and reports whether that has changed.
 func (r *run) saveOwnPods() (haveChanged bool) {
+	if r.latest[0] == nil {
+		return false
+	}
 	before := r.state.OwnPods
-	r.state.OwnPods = r.keptBy(0)
+	kept, err := r.latest[0].Kept()
+	r.check(err)
+	r.state.OwnPods = kept
 	hasFiles := func(pod *protocol.OwnPod) bool { return pod.Files != "" }
 	r.hasPodFiles = r.hasPodFiles || slices.ContainsFunc(r.state.OwnPods, hasFiles)
 	return !slices.EqualFunc(before, r.state.OwnPods, func(a, b *protocol.OwnPod) bool { return proto.Equal(a, b) })

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"path/filepath"
-	"time"
 
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -17,17 +16,11 @@ func socketIn(dir string) string { return filepath.Join(dir, "paused.sock") }
 
 // pause restores a snapshot and serves it until the sandbox exits.
 func (s *sandbox) pause(q *protocol.PauseRequest) error {
-	state, err := s.snapshots.Load(q.Snapshot)
-	if err != nil {
+	if _, err := s.restore(q.Snapshot); err != nil {
 		return err
 	}
-	s.endWorld()
 	s.upstream.Share()
 	s.hasServedHost = true
-	s.world.Set(time.UnixMilli(state.TimeMs))
-	if err := s.snapshots.Restore(state); err != nil {
-		return err
-	}
 	if err := s.server.ServeAdmin(socketIn(s.dir), s.server.Relay()); err != nil {
 		return fmt.Errorf("serving the snapshot: %w", err)
 	}

@@ -68,11 +68,7 @@ func (s *sandbox) changeSteps(q *protocol.OpenRequest) bool {
 		return false
 	}
 	// A run may have defined kinds that a step must not rely on.
-	start, err := s.snapshots.Load(s.start)
-	if err != nil {
-		return false
-	}
-	if _, err := restore(s, start, nil); err != nil || s.kinds.Refresh() != nil {
+	if _, err := s.restore(s.start); err != nil || s.kinds.Refresh() != nil {
 		return false
 	}
 	if s.input.ReadSteps(q.Campaign) != nil || webhooks.AppearIn(s.input.Workload) || s.checkClients(q.Campaign) != nil {

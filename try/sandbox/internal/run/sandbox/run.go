@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"stopgap.dev/sandbox/internal/cluster/builtin"
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/faults/actions"
@@ -29,7 +27,7 @@ import (
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
-// run is one execution of the controller from a snapshot. It implements proxy.Host.
+// run is one execution of the workload from the initial snapshot. It implements proxy.Host.
 type run struct {
 	sandbox *sandbox
 	request *protocol.RunRequest
@@ -44,6 +42,10 @@ type run struct {
 	state *protocol.Snapshot // the part of the state that is not in etcd
 	name  string             // ID of the snapshot after the last change
 	saves uint32             // counts the snapshots
+	names []string           // the ID of the snapshot after each number of writes
+	sent  int                // counts the writes and convergence points that have been reported
+
+	starts starts
 
 	lineage     deployment.Lineage
 	latest      map[int]*kubelet.Replica // the last start of each replica
@@ -60,12 +62,14 @@ type run struct {
 
 	// The parts that observe.
 	journal    *journal.Journal
+	locks      *election.Locks
 	leadership *leadership.Leadership
 	tracker    *convergence.Tracker
 	activity   convergence.Activity
 	stage      convergence.Stage
 	short      convergence.ShortHorizon
 	commands   commands
+	polls      map[*protocol.WriteRecord]bool // see notePolls
 	log        runLog
 	probe      *application.Probe // nil unless the run only serves to explain another
 	isHotLoop  bool               // that has ended the run, and not the watchdog
@@ -90,9 +94,11 @@ type run struct {
 }
 
 type runOptions struct {
-	isCautious bool               // no jump overruns a lease
-	goal       *protocol.Snapshot // nil unless the run repeats another up to there
-	isInstall  bool               // the caller starts the controller
+	snapshot string // to restore
+	// Unless cautiousFrom is 0, no jump overruns a lease from the start with this number on.
+	cautiousFrom int
+	sent         int  // the results that an earlier attempt has reported, and that this one repeats
+	isInstall    bool // the caller starts the controller
 	// onlyWrites is as in proxy.Config.
 	onlyWrites func(resource, namespace, name string) bool
 }
@@ -101,16 +107,6 @@ type runOptions struct {
 type ending protocol.Ended_Reason
 
 func (e ending) Error() string { return protocol.Ended_Reason(e).String() }
-
-// reported returns Ended.reason. A terminating process that keeps the clock from reaching the end of its
-// grace period is killed all the same.
-func (e ending) reported(isTerminating, wasInterrupted bool) protocol.Ended_Reason {
-	reason := protocol.Ended_Reason(e)
-	if reason == protocol.Ended_TIMEOUT && isTerminating && !wasInterrupted {
-		return protocol.Ended_TERMINATED
-	}
-	return reason
-}
 
 // check ends the run if err is not nil, and reports whether it is nil.
 func (r *run) check(err error) bool {
@@ -127,10 +123,13 @@ func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
-	isCautious := q.RecordAt != "" // a client's actions cannot be repeated
+	options := runOptions{snapshot: s.start}
+	if q.RecordAt != "" { // a client's actions cannot be repeated
+		options.cautiousFrom = 1
+	}
 	s.hasServedHost = s.hasServedHost || q.RecordAt != ""
 	for {
-		r, err := begin(s, q, runOptions{isCautious: isCautious})
+		r, err := begin(s, q, options)
 		if err != nil {
 			return err
 		}
@@ -147,18 +146,21 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		}
 		cause := context.Cause(r.ctx)
 		if reason, isEnding := cause.(ending); isEnding {
-			return r.reportEnd(reason.reported(r.replicas.IsTerminating(), s.interrupted.Err() != nil))
+			return r.reportEnd(protocol.Ended_Reason(reason))
 		}
 		if !errors.Is(cause, leadership.ErrLeaseOverrun) {
 			return r.withLog(cause)
 		}
-		isCautious = true
+		options.cautiousFrom, options.sent = 1, r.sent
+		if r.sent > 0 { // before the latest start
+			options.cautiousFrom = len(r.starts.all)
+		}
 	}
 }
 
-// begin restores the snapshot, injects any startup fault, and starts the controller.
+// begin restores the snapshot, injects the faults at the START, and starts the controller.
 func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error) {
-	faults, err := actions.NewInjector(q.Fault)
+	faults, err := actions.NewInjector(q.Faults)
 	if err != nil {
 		return nil, err
 	}
@@ -170,20 +172,17 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		return nil, err
 	}
 	s.snapshots.TrackCreations(s.start != "" && s.checks.ReadCreated())
-	state, staleVersion, err := s.enter(q)
-	if err == nil {
-		err = s.enterOwnPods(state, q.ReplacesPod)
-	}
+	state, err := s.enter(options.snapshot, q.Seed, faults.InitialOrder())
 	if err != nil {
 		s.endWorld()
 		return nil, err
 	}
 	s.world.Set(s.world.Now().Add(time.Duration(q.SkippedSeconds) * time.Second))
 	r := &run{
-		sandbox: s, request: q, options: options, state: state, name: q.Snapshot,
+		sandbox: s, request: q, options: options, state: state, name: options.snapshot, names: []string{options.snapshot},
 		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
-		commands: commands{}, faults: faults, missing: controllers.MissingFeatures{},
-		lineage: s.pods.Lineage(state.PodReplacements), latest: map[int]*kubelet.Replica{}, fileChanges: map[string]int{},
+		commands: commands{}, polls: map[*protocol.WriteRecord]bool{}, faults: faults, missing: controllers.MissingFeatures{},
+		lineage: s.pods.Lineage(0), latest: map[int]*kubelet.Replica{}, fileChanges: map[string]int{},
 	}
 	if s.hasImages() && s.opened != nil {
 		r.short = convergence.NewShortHorizon(s.horizon, s.opened.Campaign.Horizon != nil)
@@ -199,18 +198,17 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 			r.log.add(line)
 		}
 	}
-	if isNewWorld := state.Origin == nil; isNewWorld {
-		if err := r.startCompanions(); err != nil {
-			r.watchdog.Stop()
-			r.stop(nil)
-			s.endWorld()
-			return nil, err
-		}
+	if err := r.startCompanions(); err != nil {
+		r.watchdog.Stop()
+		r.stop(nil)
+		s.endWorld()
+		return nil, err
 	}
 	r.began = s.world.Now()
-	objects := s.snapshots.ByKey()
-	r.connectReplicas(objects, options.isCautious)
-	r.connectActors(objects, known)
+	r.connectReplicas()
+	r.connectActors(known)
+	r.connectFaults()
+	r.addStart(len(q.OldCommand) > 0)
 	s.current, s.proxy.Session = r, r.session
 	r.noteGivenState()
 	if err := s.cluster.StartManager(); err != nil {
@@ -218,67 +216,40 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		return nil, err
 	}
 	s.server.Storage.Skip(int64(q.SkippedVersions))
-	if isWithinStep := state.RequestsDone > 0; isWithinStep && q.Fault.GetSteps() == 0 {
-		r.steps.Continue() // no convergence point lies within a step
-	}
-	r.startFaults(staleVersion)
-	r.beginStage()
+	r.faults.AtStart()
 	if options.isInstall {
+		r.beginStage()
 		return r, nil
 	}
-	if err := r.replicas.Add(); err != nil {
+	if err := r.startProcesses(); err != nil && !r.isOver() {
 		r.end()
-		return nil, r.withOwnStuckPods(err)
+		return nil, err
 	}
 	return r, nil
 }
 
-// enter brings the cluster and the World into the state of the request's snapshot; see restore.
-func (s *sandbox) enter(q *protocol.RunRequest) (state *protocol.Snapshot, staleVersion int64, err error) {
-	if state, err = s.snapshots.Load(q.Snapshot); err != nil {
-		return nil, 0, err
+// enter brings the cluster and a new World into the state of a snapshot that precedes all runs.
+func (s *sandbox) enter(snapshot string, seed uint64, order uint32) (*protocol.Snapshot, error) {
+	state, err := s.restore(snapshot)
+	if err != nil {
+		return nil, err
 	}
-	if isLater := s.start != "" && q.Snapshot != s.start; isLater && state.Origin == nil && s.stubs.NeedsHistory() {
-		return nil, 0, protocol.InputErrorf("a crash would lose the data of the database or other dependency, " +
-			"because a history cannot be repeated in real time; use the virtual clock, or `dependency` with `dependency-restore`")
+	if err := s.beginWorld(state, seed, order); err != nil {
+		return nil, err
 	}
-	if state.Origin == nil {
-		if staleVersion, err = restore(s, state, q.Fault); err != nil {
-			return nil, 0, err
-		}
-		err = s.beginWorld(state, q.Seed, q.Fault.GetOrder())
-		s.world.Set(time.UnixMilli(state.TimeMs)) // the stubs may have taken time to start
-		return state, staleVersion, err
-	}
-	if err := s.reach(state); err != nil {
-		return nil, 0, err
-	}
-	if q.Fault.GetSnapshot() != "" { // the storage has the history of the repeated run
-		older, err := s.snapshots.Load(q.Fault.Snapshot)
-		if err != nil {
-			return nil, 0, err
-		}
-		staleVersion = int64(older.Version)
-	}
-	return state, staleVersion, s.resumeWorld(state, q.Seed, q.Fault.GetOrder())
+	s.world.Set(time.UnixMilli(state.TimeMs)) // the stubs may have taken time to start
+	return state, s.nameOwnPods(0)
 }
 
-// restore ends the current World, and resets the cluster. If the fault names an older snapshot, it puts that
-// snapshot into the storage's history and returns its resourceVersion.
-func restore(s *sandbox, state *protocol.Snapshot, fault *protocol.Fault) (staleVersion int64, err error) {
+// restore ends the current World, and resets the clock and the stored objects.
+func (s *sandbox) restore(snapshot string) (*protocol.Snapshot, error) {
+	state, err := s.snapshots.Load(snapshot)
+	if err != nil {
+		return nil, err
+	}
 	s.endWorld()
 	s.world.Set(time.UnixMilli(state.TimeMs))
-	if fault.GetSnapshot() == "" {
-		return 0, s.snapshots.Restore(state)
-	}
-	older, err := s.snapshots.Load(fault.Snapshot)
-	if err != nil {
-		return 0, err
-	}
-	if err := s.snapshots.Restore(older); err != nil {
-		return 0, err
-	}
-	return int64(older.Version), s.snapshots.Advance(state)
+	return state, s.snapshots.Restore(state)
 }
 
 func (r *run) startWatchdog() {
@@ -300,23 +271,16 @@ func (r *run) timeout() time.Duration {
 	return timeout
 }
 
-// connectReplicas creates the parts that follow the controller's processes. objects are the restored ones.
-func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
+// connectReplicas creates the parts that follow the controller's processes.
+func (r *run) connectReplicas() {
 	s := r.sandbox
-	var stored []*unstructured.Unstructured
-	for _, key := range r.state.Locks {
-		// No process competes for the Lease of one Pod, or for that of a companion.
-		if o := objects[key]; o != nil && !r.lineage.IsInName(o) && !s.companions.locks[election.KeyOf(o)] {
-			stored = append(stored, o)
-		}
-	}
-	locks := election.NewLocks(s.network.Of(0).Hostname(), stored)
-	locks.Expect(r.request.Locks)
+	r.locks = election.NewLocks(s.network.Of(0).Hostname(), nil)
+	r.locks.Expect(r.request.Locks)
 	r.tracker = convergence.NewTracker(s.horizon, r.began)
 	r.replicas = replicas.New(replicas.Config{
 		Clock:       s.world,
 		Horizon:     s.horizon,
-		Locks:       locks,
+		Locks:       r.locks,
 		Launch:      r.launch,
 		OnLine:      r.logged,
 		Disturb:     r.disturb,
@@ -326,18 +290,18 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 	})
 	r.leadership = leadership.New(leadership.Config{
 		Clock:      s.world,
-		Locks:      locks,
+		Locks:      r.locks,
 		Replicas:   r.replicas,
 		Objects:    s.snapshots.Objects,
-		IsCautious: isCautious,
+		IsCautious: r.options.cautiousFrom == 1,
 		Fail:       r.stop,
 	})
 }
 
 // connectActors creates the journal, and the parts whose writes it records.
-func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
+func (r *run) connectActors(known stubs.KnownCommits) {
 	s, q := r.sandbox, r.request
-	r.journal = journal.New(journal.Config{Objects: objects, Locks: r.leadership, Tracker: r.tracker, Horizon: s.horizon, Now: r.began})
+	r.journal = journal.New(journal.Config{Objects: s.snapshots.ByKey(), Locks: r.leadership, Tracker: r.tracker, Horizon: s.horizon, Now: r.began})
 	r.stubs = s.stubs.NewRun(stubs.RunConfig{
 		State:        r.state,
 		Epoch:        s.snapshots.Start,
@@ -352,7 +316,6 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 		Host:        r,
 		Stubs:       containers{r.stubs, r},
 		Interceptor: r.faults,
-		Trigger:     q.Fault.GetTrigger(),
 		MaxHold:     s.horizon / 4,
 		OnlyWrites:  r.options.onlyWrites,
 	})
@@ -361,10 +324,12 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 		Session:          r.session,
 		External:         r.stubs,
 		PodPeriod:        builtin.PodPeriod(s.horizon),
-		Record:           r.Record,
+		Record:           r.record,
+		AfterWrite:       r.afterWrite,
 		SetBlockedWrites: r.errors.SetBlockedWrites,
 		Fail:             r.stop,
 		IsOver:           r.isOver,
+		IsHeld:           r.isInterrupted,
 	})
 	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps).UpTo(r.request.LastStep), workload.RunConfig{
 		State:       r.state,
@@ -381,7 +346,7 @@ func (r *run) connectActors(objects journal.Objects, known stubs.KnownCommits) {
 	})
 }
 
-// admin makes a request as an administrator, unless the run is over: another may continue from its state.
+// admin makes a request as an administrator, unless the run is over.
 func (r *run) admin(method, uri, contentType string, body []byte) (code int, response []byte, err error) {
 	if r.isOver() {
 		return 0, nil, context.Cause(r.ctx)
@@ -389,11 +354,11 @@ func (r *run) admin(method, uri, contentType string, body []byte) (code int, res
 	return r.sandbox.upstream.Admin(method, uri, contentType, body)
 }
 
-// isReference reports whether the run starts at the initial snapshot, with the controller and no fault.
+// isReference reports whether the run has the whole workload, the controller and no fault.
 func (r *run) isReference() bool {
 	q := r.request
 	isAltered := q.WithoutController || len(q.OmittedSteps) > 0 || r.options.onlyWrites != nil
-	return q.Snapshot == r.sandbox.start && q.Fault.GetAction() == "" && !isAltered
+	return len(q.Faults) == 0 && !isAltered
 }
 
 // absentProcess takes the controller's place for RunRequest.without_controller. It never acts or exits.
@@ -423,7 +388,10 @@ func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
 	}
 	start := deployment.Start{
 		Replica: l.Replica, Command: r.request.Command, Variables: r.request.Environment,
-		Replacements: r.state.PodReplacements, Kept: r.keptBy(l.Replica),
+		Replacements: r.state.PodReplacements, Previous: r.latest[l.Replica],
+	}
+	if r.RunsOldVersion() {
+		start.Command = r.request.OldCommand
 	}
 	replica, err := s.startReplica(start, s.credentials, l.Output)
 	if err != nil {
@@ -452,14 +420,12 @@ const outputLines = 20
 
 func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 	s, session := r.sandbox, r.session
-	first := r.replicas.All()[0]
 	r.flush()
 	ended := &protocol.Ended{
 		Reason:          reason,
-		Code:            int32(first.Process.ExitCode()),
+		Code:            -1,
 		Snapshot:        r.name,
 		Ms:              r.Now().Sub(r.began).Milliseconds(),
-		Output:          first.Output.Lines(outputLines),
 		Observations:    r.observations(),
 		Watched:         session.Watched(),
 		Notified:        session.Notified(),
@@ -467,20 +433,23 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 		StreamsLists:    session.StreamsLists(),
 		ReadDirectly:    session.ReadDirectly(),
 		ListedCustom:    session.ListedCustom(),
-		Locks:           r.leadership.Leases(),
-		FaultFired:      r.faults.HasFired(),
-		FaultObstacle:   r.faults.Obstacle(),
+		Locks:           sortedSet(r.starts.locks, r.locks.Leases()),
+		Injections:      r.faults.Finish(),
+		Starts:          r.starts.all,
 		Restarts:        r.replicas.Restarts(),
 		WasPreempted:    s.world.WasPreempted,
 		HasSilentTimers: r.hasSilentTimers,
 		HasPodFiles:     r.hasPodFiles,
 		HorizonMs:       r.short.Length().Milliseconds(),
 	}
+	if all := r.replicas.All(); len(all) > 0 { // the run may have ended in a downtime
+		ended.Code, ended.Output = int32(all[0].Process.ExitCode()), all[0].Output.Lines(outputLines)
+	}
 	switch reason {
 	case protocol.Ended_CUT:
 		ended.Observations.BlockedStep = nil
 	case protocol.Ended_EXITED:
-		ended.Output = first.Output.Summary(outputLines)
+		ended.Output = r.replicas.All()[0].Output.Summary(outputLines)
 		ended.Detail = s.pods.InitNote()
 	case protocol.Ended_TIMEOUT:
 		if s.interrupted.Err() == nil {

@@ -1,5 +1,5 @@
 // Package sandbox implements the server side of try/sandbox/sandbox.proto. It sets up the control plane
-// and the initial objects (setup.go), and then executes runs (run.go): it restores a snapshot, starts the
+// and the initial objects (setup.go), and then executes runs (run.go): it restores the initial snapshot, starts the
 // controller, and applies each workload step once the system has converged.
 //
 // The package only connects others, which own the state, and decides in which order they act. See
@@ -343,26 +343,7 @@ func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32
 	return s.stubs.Load(state)
 }
 
-// resumeWorld is beginWorld for a World that is halted in state. Its stubs and Pods go on.
-func (s *sandbox) resumeWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
-	s.upstream.Continue(seed)
-	s.seedPrograms(state, seed)
-	err := s.world.Resume(orderSeed(seed, order))
-	s.upstream.CloseWebhooks()
-	s.network.CloseRelays()
-	if err != nil {
-		return err
-	}
-	if _, err := s.snapshots.Refresh(); err != nil {
-		return err
-	}
-	if s.snapshots.Version() != state.Version {
-		return notRepeated("an object was written after its snapshot")
-	}
-	return nil
-}
-
-// seedPrograms gives new programs other random numbers than those of the runs that led to state, so a
+// seedPrograms gives new programs other random numbers than those that led to state, so a
 // regenerated password does not look retained.
 func (s *sandbox) seedPrograms(state *protocol.Snapshot, seed uint64) {
 	origin := fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs))
@@ -376,18 +357,13 @@ func orderSeed(seed uint64, order uint32) uint64 {
 	return seed<<32 | uint64(order)
 }
 
-// detachRun keeps the current run from seeing any more of the World.
-func (s *sandbox) detachRun() {
+// endWorld kills all programs, including the stubs and the Pods.
+func (s *sandbox) endWorld() {
 	if s.current != nil {
 		s.current.stubs.Detach()
 	}
 	s.current, s.proxy.Session = nil, nil
 	s.world.AfterTurn, s.world.AfterPodTurn = nil, nil
-}
-
-// endWorld kills all programs, including the stubs and the Pods.
-func (s *sandbox) endWorld() {
-	s.detachRun()
 	s.world.Close()
 	if s.kubelet != nil {
 		s.kubelet.Close()

@@ -47,7 +47,7 @@ func (s *sandbox) probe(misses []*application.Miss, q *protocol.RunRequest) {
 		return
 	}
 	s.beat()
-	r, err := begin(s, q, runOptions{})
+	r, err := begin(s, q, runOptions{snapshot: s.start})
 	if err != nil {
 		return
 	}

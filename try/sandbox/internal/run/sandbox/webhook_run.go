@@ -17,7 +17,7 @@ const setUpTimeout = time.Minute
 type webhookRun struct{ run *run }
 
 func startForWebhooks(s *sandbox, q *protocol.OpenRequest, snapshot string) (webhooks.Controller, error) {
-	r, err := begin(s, setUpRequest(q, snapshot), runOptions{onlyWrites: s.bootstrap.Permits})
+	r, err := begin(s, setUpRequest(q), runOptions{snapshot: snapshot, onlyWrites: s.bootstrap.Permits})
 	if err != nil {
 		return nil, err
 	}
@@ -28,10 +28,9 @@ func startForWebhooks(s *sandbox, q *protocol.OpenRequest, snapshot string) (web
 }
 
 // setUpRequest describes a run that precedes the initial snapshot.
-func setUpRequest(q *protocol.OpenRequest, snapshot string) *protocol.RunRequest {
+func setUpRequest(q *protocol.OpenRequest) *protocol.RunRequest {
 	timeout, _ := time.ParseDuration(q.Campaign.GetTimeout())
 	request := &protocol.RunRequest{
-		Snapshot:    snapshot,
 		Environment: q.Environment,
 		TimeoutMs:   max(timeout, setUpTimeout).Milliseconds(),
 		Seed:        uint64(q.Campaign.GetSeed()),

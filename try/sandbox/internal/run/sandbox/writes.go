@@ -2,10 +2,16 @@ package sandbox
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"stopgap.dev/sandbox/internal/cluster/rbac"
+	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/observe/election"
@@ -74,6 +80,16 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 
 // Record implements proxy.Host.
 func (r *run) Record(w *protocol.WriteRecord) {
+	r.record(w)
+	if w.By != protocol.WriteRecord_CONTROLLER { // the proxy tells the faults of those
+		r.afterWrite(w)
+	}
+}
+
+// afterWrite follows a recorded write of another writer than the controller, before that writer goes on.
+func (r *run) afterWrite(w *protocol.WriteRecord) { r.faults.AfterOtherWrite(w) }
+
+func (r *run) record(w *protocol.WriteRecord) {
 	if !r.journal.HasObserved(w) {
 		r.Observe(w)
 	}
@@ -84,7 +100,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	if w.Faulted {
 		r.disturb()
 	}
-	r.faults.CountWrite()
+	r.faults.CountWrite(w)
 	isRelevant := r.journal.Commit(w, now)
 	if isRelevant {
 		r.stage.Changed()
@@ -100,7 +116,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 		r.errors.Repeated()
 	}
 	r.errors.Wrote(w, isRelevant)
-	w.Snapshot = r.name
+	w.Snapshot, r.names = r.name, append(r.names, r.name)
 	w.Ms = now.Sub(r.began).Milliseconds()
 	w.AwaitsPod = r.builtIn.AwaitsPod()
 	w.Disrupted = r.disruptedBy(w)
@@ -117,8 +133,12 @@ func (r *run) Record(w *protocol.WriteRecord) {
 		return
 	}
 	r.activity.Wrote(now, journal.OperationOf(w), convergence.Outcome{NeedsRetry: needsRetry(w), IsRelevant: isRelevant})
-	stepCluster := func() bool { return r.builtIn.StepWithoutWaiting() || r.letPodsWork() }
-	if isHotLoop := r.journal.CountOwn(w, stepCluster); isHotLoop {
+	stepCluster := func() bool { return r.starts.phase == killed || r.builtIn.StepWithoutWaiting() || r.letPodsWork() }
+	switch isHotLoop := r.journal.CountOwn(w, stepCluster); {
+	case !isHotLoop || r.starts.phase == killed:
+	case r.replicas.IsTerminating(): // the grace period would never end
+		r.Crash(actions.Restart{})
+	default:
 		r.isHotLoop = true
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
@@ -137,22 +157,55 @@ func (r *run) Save() {
 	r.saveOwnPods()
 	r.saves++
 	r.sandbox.kubelet.NoteControllerFiles()
-	r.state.Origin = r.origin()
+	r.state.HiddenState = r.hiddenState()
 	if name, err := r.sandbox.saveNow(r.state); r.check(err) {
 		r.name = name
-		r.checkGoal()
 	}
+}
+
+func (r *run) hasHiddenState() bool {
+	return r.sandbox.kubelet.HasHiddenState() || r.sandbox.stubs.HasHiddenState()
+}
+
+// hiddenState returns the value of Snapshot.hidden_state: a digest of the inputs that have led to this snapshot. A fault
+// counts only from its trigger on.
+func (r *run) hiddenState() string {
+	if !r.hasHiddenState() {
+		return ""
+	}
+	q := r.request
+	inputs, err := proto.MarshalOptions{Deterministic: true}.Marshal(&protocol.RunRequest{
+		Seed: q.Seed, Faults: q.Faults[:r.faults.Begun()], WithoutController: q.WithoutController, OmittedSteps: q.OmittedSteps,
+	})
+	r.check(err)
+	inputs = fmt.Appendln(inputs, r.starts.all[0].OldVersion, r.saves, r.Now().UnixNano(), r.sandbox.snapshots.Version())
+	return fmt.Sprintf("%.16x", sha256.Sum256(inputs))
+}
+
+// notePolls classifies the commands so far. The next one of each kind is recorded again.
+func (r *run) notePolls() {
+	maps.Copy(r.polls, r.commands.polls(r.tracker.LastChange(r.Now()), r.Now()))
+	clear(r.commands)
 }
 
 // flush sends the held writes.
 func (r *run) flush() {
-	polls := r.commands.polls(r.tracker.LastChange(r.Now()), r.Now())
-	clear(r.commands)
+	r.notePolls()
 	for _, w := range r.journal.Flush(r.Now()) {
 		if w.Verb == sendVerb {
-			w.Periodic = polls[w]
+			w.Periodic = r.polls[w]
 		}
 		r.send(w)
+	}
+	clear(r.polls)
+}
+
+// send passes a result to the client, unless that knows it already.
+func (r *run) send(message proto.Message) {
+	if r.sent++; r.sent > r.options.sent && r.probe == nil {
+		r.sandbox.out.Send(message)
+	} else {
+		r.sandbox.beat()
 	}
 }
 

@@ -36,7 +36,7 @@ type RunConfig struct {
 	State   *protocol.Snapshot // holds the position in the workload
 	Clock   Clock
 	Horizon time.Duration
-	// IsReference is set for a fault-free run from the initial snapshot. Only there does a rejected
+	// IsReference is set for a run without faults. Only there does a rejected
 	// request show that the input is invalid.
 	IsReference bool
 
@@ -58,10 +58,15 @@ type Progress struct {
 	isOverdue       bool   // the system has converged before the next step
 	obstacle        string // why the last attempt to apply it failed
 	isApplying      bool   // ApplyDue is running
-	wasEarly        bool
-	hasClientFailed bool // it is not run again
+	hasClientFailed bool   // it is not run again
 
-	firstObstacle string
+	early *Attempt // that of the steps that are due early; may be nil
+}
+
+// Attempt is the outcome so far of one call of ApplyEarly.
+type Attempt struct {
+	WasEarly bool   // one of its steps was completed without a convergence point before it
+	Obstacle string // the first reason why one had to wait
 }
 
 // NewProgress continues a workload at the position in c.State. No step is due yet.
@@ -95,18 +100,19 @@ func (p *Progress) expand(q *Request) (_ *Request, err error) {
 // Obstacle returns why the last attempt to apply the next step failed, or "".
 func (p *Progress) Obstacle() string { return p.obstacle }
 
-// FirstObstacle returns the first value of Obstacle in this run, or "" if no step has had to wait.
-func (p *Progress) FirstObstacle() string { return p.firstObstacle }
-
 func (p *Progress) setObstacle(obstacle string) {
-	p.obstacle, p.firstObstacle = obstacle, cmp.Or(p.firstObstacle, obstacle)
+	p.obstacle = obstacle
+	p.noteWait(obstacle)
+}
+
+func (p *Progress) noteWait(obstacle string) {
+	if p.early != nil {
+		p.early.Obstacle = cmp.Or(p.early.Obstacle, obstacle)
+	}
 }
 
 // IsOverdue reports whether the system has converged since the last completed step.
 func (p *Progress) IsOverdue() bool { return p.isOverdue }
-
-// WasEarly reports whether any step was completed without a convergence point before it.
-func (p *Progress) WasEarly() bool { return p.wasEarly }
 
 // WaitsUntil returns the time before which there is no further step or convergence point.
 func (p *Progress) WaitsUntil() time.Time { return time.UnixMilli(p.config.State.AdvanceUntilMs) }
@@ -121,27 +127,25 @@ func (p *Progress) Continue() {
 	if p.Left() == 0 {
 		panic("workload: Continue after the last step")
 	}
-	p.due, p.isOverdue = 1, true
+	p.due, p.isOverdue, p.early = 1, true, nil
 }
 
 // ApplyEarly applies up to count steps in a row, and calls between after each but the last. Those that
-// must wait remain due.
-func (p *Progress) ApplyEarly(count int, between func()) {
-	p.due = min(count, p.Left())
+// must wait remain due. It keeps attempt up to date until the next call or convergence point.
+func (p *Progress) ApplyEarly(attempt *Attempt, count int, between func()) {
+	p.due, p.early = max(p.due, min(count, p.Left())), attempt
 	for p.ApplyDue() && p.due > 0 {
 		between()
 	}
 }
 
 // ApplyMissed is ApplyEarly after Continue. Once a step is completed, those that must wait follow the next
-// convergence point as usual. It reports whether a step was completed.
-func (p *Progress) ApplyMissed(count int, between func()) bool {
-	p.ApplyEarly(count, between)
-	if p.isOverdue {
-		return false
+// convergence point as usual.
+func (p *Progress) ApplyMissed(attempt *Attempt, count int, between func()) {
+	p.ApplyEarly(attempt, count, between)
+	if !p.isOverdue {
+		p.due = 0
 	}
-	p.due = 0
-	return true
 }
 
 // ApplyDue attempts the next step if it is due, and reports whether it has made any progress.
@@ -150,7 +154,7 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 		return false
 	}
 	if p.isApplying { // the controller runs during its webhooks and during a client, and may trigger a fault
-		p.firstObstacle = cmp.Or(p.firstObstacle, "the user was already applying it")
+		p.noteWait("the user was already applying it")
 		return false
 	}
 	p.isApplying = true
@@ -218,13 +222,14 @@ func (p *Progress) beginAdvance(d time.Duration) {
 }
 
 func (p *Progress) complete() {
-	if !p.isOverdue {
-		p.wasEarly = true
+	if p.early != nil && !p.isOverdue {
+		p.early.WasEarly = true
 	}
 	p.config.State.StepsDone++
 	p.config.State.RequestsDone = 0
 	p.due--
 	p.isOverdue, p.obstacle = false, ""
+	p.isApplying = false // a fault at the step's last write may apply the next one
 	p.config.OnStep()
 }
 
