@@ -78,3 +78,9 @@ workloads:
     expect:
       - externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 1
       - '"public.customers" in externalState.postgres.databases.shop.tables'
+  edited:
+    apply: [workload/always.yaml]
+    horizon: 6m  # Finished Jobs stay for five minutes.
+    steps:
+      - patch: {object: PtahMigration/app/shop, merge: {spec: {interval: 23h}}}
+    expect: ['externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 1']

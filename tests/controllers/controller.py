@@ -10,6 +10,7 @@ import availability_bugs  # noqa: F401
 import busy_bugs  # noqa: F401
 import cleanup_bugs  # noqa: F401
 import cluster_bugs  # noqa: F401
+import combined_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import error_bugs  # noqa: F401

@@ -45,6 +45,10 @@ PRUNED = {"faults": ["default", "pruned-job"], "focus": ["Job: oldObject == null
 UNKNOWN = rule(check=["state", "omitted"], state=['App: object.status.phase == "Unknown"'])
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
 UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}
+DURING_JOB = {
+    "steps": [{**CHANGE["steps"][0], "when": "Job: object.status.?active.orValue(0) > 0"}],
+    "invariant": ['App: !has(object.status.migrated) || objects.exists(o, o.kind == "Job" && '
+                  "o.spec.template.spec.containers[0].image == object.status.migrated)"]}
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
 IN_POD = {"install": {"manifests": ["objects/operator.yaml"]}, "service-account": "none"}
 
@@ -352,6 +356,15 @@ CASES = (
          only("evicted-pod", "crash")),
     *bug("half-failover-of-node", "without an endpoint", "is lost.*; then the request .* is lost",
          only("lost-node", "lost-request"), controller="half-failover", replays=True),
+    *bug("fenced-primary", "without an endpoint", "for 2m.*; then the controller crashes",
+         only("lost-node", "unready-pod", "crash"), replays=True),
+    *bug("announces-repair", "Repairing|Missing ConfigMap", "is lost; then the controller crashes",
+         only("lost-request", "crash")),
+    *bug("announces-repair-of-outage", "Repairing|Missing ConfigMap",
+         "server is down.*; then the controller crashes", only("api-outage", "crash"),
+         controller="announces-repair"),
+    *bug("credits-new-image", "violates the invariant", "no faults", DURING_JOB, only("crash")),
+    *bug("stamps-jobs", "SIZE", "just after", CHANGE, only("early-step")),
     *bug("dead-pod-kept", "too few ready Pods after a Pod has failed", "Failed",
          only("failed-pod"), id="app-e850c0d4"),
     *bug("fix-blocked", "main never meets `expect` after a rollback", "takes that step back",
