@@ -88,11 +88,11 @@ func TestApplicationStub(t *testing.T) {
 			ExecStub: new(`curl -s -X POST web/by-exec >> $STUB_DIR/seen`),
 		},
 	})
-	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
+	script := func(t *testing.T, faults []*protocol.Fault, text string) *transcript {
 		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
 		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" ` +
 			`127.0.0.1:16443/api/v1/namespaces/default/$1; }; `
-		return c.run(t, id, fault, "bash", "-c", hello+post+api+text+"; sleep infinity")
+		return c.run(t, faults, "bash", "-c", hello+post+api+text+"; sleep infinity")
 	}
 	external := func(s *transcript) string {
 		text, _ := os.ReadFile(filepath.Join(c.dir, "objects", c.load(t, s.ended.GetSnapshot()).External))
@@ -101,7 +101,7 @@ func TestApplicationStub(t *testing.T) {
 	const service, pod = "Service default/web []", "Pod default/worker []"
 
 	t.Run("names and addresses lead to it", func(t *testing.T) {
-		s := c.run(t, c.start, nil, "calling",
+		s := c.run(t, nil, "calling",
 			"web", "web.default", "web.default.svc", "web.default.svc.cluster.local",
 			"peers:3000", "worker.peers.default.svc:3000", "web:81", "web.other", "192.0.2.1")
 		expect(t, "output", s.ended.GetOutput(), []string{
@@ -110,20 +110,20 @@ func TestApplicationStub(t *testing.T) {
 		})
 	})
 	t.Run("they disappear with their objects", func(t *testing.T) {
-		s := script(t, c.start, nil, `ip=$(getent hosts web | cut -d' ' -f1); curl -s $ip; `+
+		s := script(t, nil, `ip=$(getent hosts web | cut -d' ' -f1); curl -s $ip; `+
 			`api services/web -X DELETE; curl -s web; echo $?; curl -s $ip; echo $?`)
 		expect(t, "output", s.ended.GetOutput(), []string{service, "6", "7"})
 	})
 	t.Run("a mutating call is a write with a snapshot", func(t *testing.T) {
-		s := script(t, c.start, nil, "post a; post denied; post b")
+		s := script(t, nil, "post a; post denied; post b")
 		expect(t, "writes", writes(s),
 			[]string{"POST Service 200", "POST Service 403", "POST Service 200"})
 		expectEqual(t, "path of the first call", s.writes[0].Subresource, "/a")
 		expectEqual(t, "Changed of the accepted call", s.writes[0].Changed, true)
 		expectEqual(t, "Changed of the denied call", s.writes[1].Changed, false)
 		expectEqual(t, "external state", external(s), `{"app/a":"","app/b":""}`)
-		expect(t, "output", script(t, s.writes[0].Snapshot, nil, "curl -s web").ended.GetOutput(),
-			[]string{"Service default/web ['a']"})
+		expect(t, "output", script(t, parseFaults(t, crashAfter(s.writes[0])), "curl -s web; post a; post b").ended.GetOutput(),
+			[]string{"Service default/web ['a']", "200", "200"})
 	})
 	t.Run("requests and responses are lost", func(t *testing.T) {
 		target := &protocol.WriteTarget{
@@ -136,12 +136,12 @@ func TestApplicationStub(t *testing.T) {
 			{Action: "lost-request", Trigger: before}: service,
 			{Action: "lost-response", Trigger: after}: "Service default/web ['a']",
 		} {
-			s := script(t, c.start, fault, "post a; curl -s web")
+			s := script(t, []*protocol.Fault{fault}, "post a; curl -s web")
 			expect(t, "output after a "+fault.Action, s.ended.GetOutput(), []string{"504", want})
 		}
 	})
 	t.Run("the clock does not jump during a call", func(t *testing.T) {
-		s := script(t, c.start, nil, "curl -s web/slow; post slow")
+		s := script(t, nil, "curl -s web/slow; post slow")
 		expect(t, "output", s.ended.GetOutput(), []string{service, "200"})
 		if ms := s.writes[0].Ms; ms < 200 || ms > 300 {
 			t.Errorf("time after two calls of 100 ms: got %d ms, want 200 to 300", ms)
@@ -149,12 +149,12 @@ func TestApplicationStub(t *testing.T) {
 	})
 	t.Run("the built-in controllers wait for a mutating call", func(t *testing.T) {
 		const late = `{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}`
-		s := script(t, c.start, nil, "api pods -d '"+late+"'; post slow")
+		s := script(t, nil, "api pods -d '"+late+"'; post slow")
 		expectEqual(t, "verb of the second write", s.writes[1].Verb, "POST")
 		expectAtLeast(t, "time of the second write in ms", s.writes[1].Ms, 100)
 	})
 	t.Run("each change through another protocol is recorded at once", func(t *testing.T) {
-		s := script(t, c.start, nil,
+		s := script(t, nil,
 			"exec 4<>/dev/tcp/peers/6379; read <&4; for i in {1..20}; do echo $i >&4; read <&4; done")
 		if len(s.writes) != 20 {
 			t.Fatalf("writes: got %d, want 20: %v", len(s.writes), s.writes)
@@ -163,13 +163,13 @@ func TestApplicationStub(t *testing.T) {
 		expectAtMost(t, "time of the last write in ms", s.writes[19].Ms, 100)
 	})
 	t.Run("other stubs may call it, and their files are state", func(t *testing.T) {
-		s := c.run(t, c.start, nil, "command")
+		s := c.run(t, nil, "command")
 		expect(t, "writes", writes(s), []string{"exec Pod 200", "exec Pod 200"})
 		const seen = `"Service default/web ['by-exec']"`
 		expectEqual(t, "external state", external(s), `{"app/by-exec":"","exec/seen":[`+seen+","+seen+"]}")
 	})
 	t.Run("it writes objects in its own name", func(t *testing.T) {
-		s := script(t, c.start, nil, "post object")
+		s := script(t, nil, "post object")
 		expect(t, "writes", writes(s), []string{"POST Service 200"})
 		const key = "/registry/configmaps/default/by-app"
 		if objects := c.load(t, s.ended.Snapshot).Objects; objects[key] == "" {
@@ -177,11 +177,11 @@ func TestApplicationStub(t *testing.T) {
 		}
 	})
 	t.Run("its failure is an input error", func(t *testing.T) {
-		expectInputError(t, script(t, c.start, nil, "post broken"),
+		expectInputError(t, script(t, nil, "post broken"),
 			"did not respond to POST Service default/web /broken", "no such folder")
 	})
 	t.Run("a port that the controller occupies is an input error", func(t *testing.T) {
-		s := script(t, c.start, nil, `/usr/bin/python3 -m http.server 8080 & sleep 1; `+
+		s := script(t, nil, `/usr/bin/python3 -m http.server 8080 & sleep 1; `+
 			`api services -d '{"metadata":{"name":"new"},"spec":{"ports":[{"port":8080,"targetPort":3000}]}}'`)
 		expectInputError(t, s, "cannot serve port 8080 of Service default/new")
 	})
@@ -196,18 +196,17 @@ func expectInputError(t *testing.T, s *transcript, texts ...string) {
 	}
 }
 
-// With Thorough and a dependency, the controller is in the second network namespace.
+// With a dependency and its dump, the controller is in the second network namespace.
 func TestApplicationAndDependency(t *testing.T) {
 	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
 		Apply:             []string{write(t, "app.yaml", application)},
 		AppStub:           new(appStub()),
-		Thorough:          new(true),
 		Dependency:        new(`echo 1 > $STUB_DIR/state; sleep 60; sh -c "$CREATE" sh by-dependency; sleep infinity`),
 		DependencyDump:    new("cat $STUB_DIR/state"),
 		DependencyRestore: new("cat > $STUB_DIR/state"),
 	}})
-	s := c.run(t, c.start, nil, "bash", "-c", hello+"curl -s -X POST web/a; sleep infinity")
+	s := c.run(t, nil, "bash", "-c", hello+"curl -s -X POST web/a; sleep infinity")
 	if len(s.writes) != 2 {
 		t.Fatalf("writes: got %d, want 2: %+v", len(s.writes), s)
 	}
@@ -223,7 +222,7 @@ func TestUnusableApplicationStubs(t *testing.T) {
 		s := &transcript{}
 		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{AppStub: &stub}})
 		if c.receive(t, s, "opened") == "opened" {
-			s = c.run(t, s.opened.Snapshot, nil, "true")
+			s = c.run(t, nil, "true")
 		}
 		expectInputError(t, s, want)
 	}

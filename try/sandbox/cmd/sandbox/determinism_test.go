@@ -49,8 +49,8 @@ func curious(ctx context.Context, config *rest.Config, client clients.Interface)
 }
 
 // record returns the output, the trace and the last snapshot of a run of curious.
-func (c *client) record(t *testing.T, id string, fault *protocol.Fault) (random []string, all string) {
-	ended := finished(t, c.run(t, id, fault, "curious")).ended
+func (c *client) record(t *testing.T, faults []*protocol.Fault) (random []string, all string) {
+	ended := finished(t, c.run(t, faults, "curious")).ended
 	for _, suffix := range []string{"", ".trace"} {
 		text, err := os.ReadFile(filepath.Join(c.dir, "logs", ended.Log+suffix))
 		if all += string(text); err != nil {
@@ -68,21 +68,22 @@ func TestARunDependsOnlyOnItsRequest(t *testing.T) {
 	for _, c := range []*client{used, fresh} {
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
 	}
-	first, _ := used.record(t, used.start, nil)
+	first, _ := used.record(t, nil)
 	for _, text := range []string{
-		`action: "lost-response" ` + afterSecret,
+		`action: "lost-response" ` + afterSecret, `action: "crash" ` + afterSecret,
 		"action: 'race' order: 3", "action: 'paused-leader'", "action: 'second-process'", "",
 	} {
-		fault := parseFault(t, text)
-		used.record(t, used.start, fault) // the second run finds its responses in the memo
-		_, got := used.record(t, used.start, fault)
-		if _, want := fresh.record(t, fresh.start, fault); got != want {
+		fault := parseFaults(t, text)
+		used.record(t, fault) // the second run finds its responses in the memo
+		_, got := used.record(t, fault)
+		if _, want := fresh.record(t, fault); got != want {
 			t.Errorf("run with the fault {%s} in a used sandbox:\ngot %s\nwant %s", text, got, want)
 		}
 	}
-	restarted, _ := used.record(t, used.run(t, used.start, nil, "follow").writes[0].Snapshot, nil)
+	restarted, _ := used.record(t, parseFaults(t, `action: "crash" `+afterSecret))
+	restarted = restarted[len(first):]
 	used.seed++
-	reseeded, _ := used.record(t, used.start, nil)
+	reseeded, _ := used.record(t, nil)
 	for i := range 6 {
 		if first[i] == restarted[i] {
 			t.Errorf("value %d after a restart: got %q again, want another", i, first[i])
@@ -98,12 +99,12 @@ func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
 	defer func() { c.longestWaitMs = nil }()
 	for _, command := range [][]string{{"timed", "late"}, {"electing"}} {
 		c.longestWaitMs = nil
-		whole := finished(t, c.run(t, c.start, nil, command...))
+		whole := finished(t, c.run(t, nil, command...))
 		c.longestWaitMs = whole.ended.LongestWaitMs
-		expect(t, "writes", writes(finished(t, c.run(t, c.start, nil, command...))), writes(whole))
+		expect(t, "writes", writes(finished(t, c.run(t, nil, command...))), writes(whole))
 	}
 	c.longestWaitMs = []int64{1000} // a recovery may wait for longer than the reference run
-	expect(t, "writes", writes(finished(t, c.run(t, c.start, nil, "timed", "late"))),
+	expect(t, "writes", writes(finished(t, c.run(t, nil, "timed", "late"))),
 		[]string{"apply ConfigMap 201", "apply ConfigMap 200"})
 }
 
@@ -112,7 +113,7 @@ func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {
 		t.Skip(err)
 	}
 	c := given(t)
-	s := c.run(t, c.start, nil, "sh", "-c",
+	s := c.run(t, nil, "sh", "-c",
 		"java -XX:+PrintFlagsFinal -version 2>&1 | grep -o 'UsePerfData *= [a-z]*' | tr -d ' '")
 	expect(t, "output", s.ended.GetOutput(), []string{"UsePerfData=false"})
 }

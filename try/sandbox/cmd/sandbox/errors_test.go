@@ -24,25 +24,25 @@ func TestStartupErrorsStateWhatWasObserved(t *testing.T) {
 		notes:              "not executable",
 		t.TempDir():        "not executable",
 	} {
-		s := c.run(t, c.start, nil, command)
+		s := c.run(t, nil, command)
 		if !strings.Contains(s.failed.GetMessage(), want) || s.failed.GetSource() != protocol.Failure_INPUT {
 			t.Errorf("failure of %s: got %v, want an input error that contains %q", command, s.failed, want)
 		}
 	}
 	const line = "TLS error: skipTLSVerify is not set"
-	exited := c.run(t, c.start, nil, "sh", "-c", "echo "+line+"; exit 1")
+	exited := c.run(t, nil, "sh", "-c", "echo "+line+"; exit 1")
 	expectReason(t, exited, protocol.Ended_EXITED)
 	expectEqual(t, "detail of an exit", exited.ended.GetDetail(), "")
 	expectOutputLine(t, exited, line)
 
-	silent := c.run(t, c.start, nil, "sleep", "infinity")
+	silent := c.run(t, nil, "sleep", "infinity")
 	expectReason(t, silent, protocol.Ended_TIMEOUT)
 	expectContains(t, "detail of a run without requests", silent.ended.GetDetail(), "requested no resource")
 }
 
 func TestAHotLoopIsATimeout(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "restless")
+	s := c.run(t, nil, "restless")
 	hot := s.ended.GetObservations().GetHotLoop()
 	expectReason(t, s, protocol.Ended_TIMEOUT)
 	expectEqual(t, "object of the hot loop", hot.GetWrite().GetName(), "task")
@@ -52,7 +52,7 @@ func TestAHotLoopIsATimeout(t *testing.T) {
 func TestTempDirIsResetForEachRun(t *testing.T) {
 	c := given(t)
 	for range 2 {
-		s := c.run(t, c.start, nil, "sh", "-c", "cd $TMPDIR; find . -xdev -type f | sort; echo left > behind")
+		s := c.run(t, nil, "sh", "-c", "cd $TMPDIR; find . -xdev -type f | sort; echo left > behind")
 		expect(t, "output", s.ended.GetOutput(), []string{
 			"./k8s-webhook-server/serving-certs/tls.crt",
 			"./k8s-webhook-server/serving-certs/tls.key",
@@ -78,9 +78,9 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	}
 	expectContains(t, "first limit", opened.Limits[0], "allow user namespaces")
 	expectContains(t, "second limit", opened.Limits[1], "KUBECONFIG")
-	expect(t, "writes", writes(c.run(t, c.start, nil, "follow")),
+	expect(t, "writes", writes(c.run(t, nil, "follow")),
 		[]string{"create Secret 201", "update ConfigMap 200"})
-	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
+	s := c.run(t, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
 	expectReason(t, s, protocol.Ended_EXITED) // there is no in-cluster configuration
 	expectNoFile(t, kubelet.ServiceAccountDir)
 }
@@ -132,7 +132,7 @@ metadata: {name: a}
 func TestEachRunRecordsTheFirstRejectionOfABuiltInController(t *testing.T) {
 	c := given(t)
 	for run := range 2 {
-		s := c.run(t, c.start, nil, "podless")
+		s := c.run(t, nil, "podless")
 		rejected := slices.DeleteFunc(s.writes[:s.converged[0].Writes], func(w *protocol.WriteRecord) bool {
 			return w.Kind != "Pod" || w.Code < 400
 		})
@@ -177,7 +177,7 @@ func TestObservationsShowWorkThatCannotBeDone(t *testing.T) {
 			[]string{"panic: early"},
 		},
 	} {
-		got := failuresIn(c.run(t, c.start, nil, test.command...).ended.GetObservations())
+		got := failuresIn(c.run(t, nil, test.command...).ended.GetObservations())
 		if !slices.Equal(got, test.want) {
 			t.Errorf("failures of %q: got %q, want %q", test.command, got, test.want)
 		}
@@ -204,7 +204,7 @@ spec:
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Apply: []string{write(t, "set.yaml", orphanedClaims)},
 	}})
-	s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity")
+	s := c.run(t, nil, "bash", "-c", hello+"sleep infinity")
 	expectReason(t, s, protocol.Ended_FINISHED)
 	all := s.ended.GetObservations().GetBlockedWrites()
 	if len(all) != 1 {

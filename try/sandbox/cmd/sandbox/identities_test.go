@@ -51,7 +51,7 @@ func TestTokensOfPods(t *testing.T) {
 	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("3m"), PodStub: new(stub)}))
 	stubbed := podWithToken("a", "name: main, image: other") + "sleep 30; token=$(api pods/a/log); "
 	output := func(t *testing.T, text string) []string {
-		return c.script(t, c.start, nil, reviewTool+text).ended.Output
+		return c.script(t, nil, reviewTool+text).ended.Output
 	}
 
 	t.Run("a stub and a container each have their own", func(t *testing.T) {
@@ -80,16 +80,12 @@ func TestTokensOfPods(t *testing.T) {
 		}
 	})
 	t.Run("it follows restores and outlasts a jump of the clock", func(t *testing.T) {
-		first := c.script(t, c.start, nil, stubbed+"echo $token").ended
+		first := c.script(t, nil, stubbed+"echo $token").ended
 		review := "review " + first.Output[0] + " results"
 		expect(t, "output", output(t, review), []string{"rejected"})
-		week := &protocol.Fault{
-			Action:  "downtime",
-			Trigger: &protocol.Trigger{Moment: protocol.Trigger_START},
-			Seconds: 7 * 24 * 3600,
-		}
-		expect(t, "output", c.script(t, first.Snapshot, week, reviewTool+review).ended.Output,
-			[]string{"a"})
+		week := parseFaults(t, idleCrash, "action: 'downtime' seconds: 604800"+atRestart)
+		once := "api pods/a -o /dev/null || { " + stubbed + "sleep infinity; }; "
+		expect(t, "output", c.script(t, week, reviewTool+once+review).ended.Output, []string{"a"})
 		expect(t, "output", output(t, review), []string{"rejected"})
 	})
 	t.Run("it has the claims of one from the API server", func(t *testing.T) {
@@ -115,7 +111,7 @@ func TestTheControllerHasTheTokenOfItsPod(t *testing.T) {
 	})
 	q.Bundle = []string{write(t, "bundle.yaml", fmt.Sprintf(statefulOperator, "unmapped"))}
 	c.open(t, q)
-	s := c.script(t, c.start, nil, reviewTool+`
+	s := c.script(t, nil, reviewTool+`
 		for dir in /usr/share/stopgap-info /var/run/secrets/kubernetes.io/serviceaccount; do
 			review $(cat $dir/token) https://kubernetes.default.svc | cut -d- -f1
 		done`)
@@ -131,5 +127,5 @@ func TestTheAPIServerHasARoleForEachBuiltInController(t *testing.T) {
 		}
 	}
 	c := given(t)
-	expect(t, "output", c.script(t, c.start, nil, script+"echo done").ended.Output, []string{"done"})
+	expect(t, "output", c.script(t, nil, script+"echo done").ended.Output, []string{"done"})
 }

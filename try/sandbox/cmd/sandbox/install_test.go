@@ -125,7 +125,7 @@ func TestHooksRunInHelmsOrderUnderTheirOwnAccounts(t *testing.T) {
 		expectNoObject(t, objects, name)
 	}
 	for range 2 {
-		s := c.script(t, c.start, nil, "cat /data/file; echo changed >/data/file")
+		s := c.script(t, nil, "cat /data/file; echo changed >/data/file")
 		expect(t, "the file of the last hook", s.ended.Output, []string{"kept"})
 		expect(t, "unused images", s.ended.Observations.UnusedImages, []string{"tools:usr1"})
 	}
@@ -160,13 +160,14 @@ func TestASecondDeploymentProvidesASecretAndGoesOnRunning(t *testing.T) {
 	expect(t, "limits", opened.Limits, nil)
 	expectNoObject(t, c.initialObjects(t), "Deployment/default/rotator")
 
-	s := c.script(t, c.start, nil, serve+"cat /trust/tls.crt; echo; sleep 30; "+post("secrets", "{metadata: {name: mark}}"))
+	s := c.script(t, nil, serve+"cat /trust/tls.crt; echo; sleep 30; "+post("secrets", "{metadata: {name: mark}}"))
 	expect(t, "the controller's certificate", s.ended.Output, []string{"issued"})
 	if slices.ContainsFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Kind == "Lease" }) {
 		t.Errorf("writes: got %v, want none to the companion's Lease", s.writes)
 	}
 	mark := s.writes[slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Name == "mark" })]
-	restarted := c.script(t, mark.Snapshot, nil, post("configmaps", "{metadata: {name: request}}")+
+	restarted := c.script(t, parseFaults(t, crashAfter(mark)), serve+"api secrets/mark -o /dev/null || { sleep 30; "+
+		post("secrets", "{metadata: {name: mark}}")+"}; "+post("configmaps", "{metadata: {name: request}}")+
 		`sleep 15; (( $(api configmaps/answer | grep -o '"text": *"[0-9]*' | grep -o '[0-9]*$') >= 30 )) && echo it has not restarted`)
 	expect(t, "output after a crash", restarted.ended.Output, []string{"it has not restarted"})
 }
@@ -192,7 +193,7 @@ func TestASecondDeploymentServesItsWebhook(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect(t, "limits", c.open(t, q).Limits, want)
-		s := c.script(t, c.start, nil, post("configmaps", "{metadata: {name: first}}")+`api configmaps/first | grep -o '"hooked": *"yes"' | wc -l`)
+		s := c.script(t, nil, post("configmaps", "{metadata: {name: first}}")+`api configmaps/first | grep -o '"hooked": *"yes"' | wc -l`)
 		expect(t, "labels from the webhook", s.ended.Output, []string{"1"})
 	}
 }
@@ -217,7 +218,7 @@ func TestAHookThatGivesUpOnTheControllerGetsASecondAttempt(t *testing.T) {
 		hookJob("check", hookAnnotations("post-install", 0), ", serviceAccountName: operator", "",
 			`kube GET $core/configmaps/settings | grep -q '"uid"'`)))
 	expectEqual(t, "the number of notes", len(opened.Limits), 1)
-	log, err := os.ReadFile(filepath.Join(c.dir, "logs", c.script(t, c.start, nil, "").ended.Log))
+	log, err := os.ReadFile(filepath.Join(c.dir, "logs", c.script(t, nil, "").ended.Log))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +247,7 @@ func TestACompanionThatFailsInARunIsNamed(t *testing.T) {
 		deploymentWith("agent", "serviceAccountName: operator, containers: [{"+shell("main", podTools+script)+"}]")))
 	for text, want := range map[string][]string{"": nil, post("configmaps", "{metadata: {name: poison}}"): {"poisoned"}} {
 		var lines []string
-		for _, pod := range c.script(t, c.start, nil, text).ended.Observations.StuckPods {
+		for _, pod := range c.script(t, nil, text).ended.Observations.StuckPods {
 			lines = append(lines, pod.LastLine)
 		}
 		expect(t, "the last lines of the stuck Pods", lines, want)

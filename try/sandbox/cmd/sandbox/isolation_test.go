@@ -68,7 +68,7 @@ test -S $1/agent && echo socket`
 			Campaign:         &protocol.Campaign{DependencyDump: new(`test "$CLOUD_KEY$GIVEN" = yes`)},
 		})
 		for range 2 {
-			expect(t, "output", c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
+			expect(t, "output", c.run(t, nil, "operator", home).ended.GetOutput(), test.want)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestShellCommandsShareAContainerThatEachRunReplaces(t *testing.T) {
 		},
 	})
 	for range 2 { // the second mkdir would fail in the same container
-		finished(t, c.run(t, c.start, nil, "timed", "job"))
+		finished(t, c.run(t, nil, "timed", "job"))
 	}
 	text, _ := os.ReadFile(report)
 	passed := slices.Compact(slices.Sorted(strings.FieldsSeq(string(text))))
@@ -127,7 +127,6 @@ func TestHostNetworkRejectsOtherUsers(t *testing.T) {
 		RealHorizon: new("1h"), // the proxy responds only during a run
 	}})
 	c.send(t, &protocol.RunRequest{
-		Snapshot:    c.start,
 		Command:     []string{os.Args[0]},
 		Environment: map[string]string{controllerVariable: "follow"},
 		TimeoutMs:   60000,

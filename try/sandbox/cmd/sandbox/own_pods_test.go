@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -42,36 +43,51 @@ func TestOnlyAReplacedPodHasAnotherIdentityAndNoFiles(t *testing.T) {
 	const log, name, uid, pods = 0, 1, 2, 3
 	for kind, keepsName := range map[string]bool{"Deployment": false, "StatefulSet": true} {
 		c := openScratchOperator(t, kind)
-		start := func(snapshot string, replacesPod bool) (output []string, end string) {
-			c.replacesPod = replacesPod
-			defer func() { c.replacesPod = false }()
-			s := finished(t, c.run(t, snapshot, nil, "sh", "-c", script))
+		start := func(crashes ...bool) []string {
+			var faults []string
+			for _, replacesPod := range crashes {
+				faults = append(faults, fmt.Sprint(idleCrash, " replaces_pod: ", replacesPod))
+			}
+			s := finished(t, c.run(t, parseFaults(t, faults...), "sh", "-c", script))
 			if len(s.ended.Output) != 4 || s.ended.Output[pods] != "2" || !s.ended.HasPodFiles {
 				t.Fatalf("%s: got the output %q and files: %t, want 4 lines with 2 Pods, and files", kind, s.ended.Output, s.ended.HasPodFiles)
 			}
-			return s.ended.Output, s.ended.Snapshot
+			return s.ended.Output
 		}
-		first, end := start(c.start, false)
-		crashed, _ := start(end, false)
+		first := start()
+		crashed := start(false)
 		expect(t, kind+" after a crash", crashed, append([]string{"started started"}, first[name:]...))
-		replaced, end := start(end, true)
+		replaced := start(true)
 		expectEqual(t, kind+": files of the new Pod", replaced[log], "started")
 		expectEqual(t, kind+": the name stays", replaced[name] == first[name], keepsName)
 		expectEqual(t, kind+": the UID stays", replaced[uid] == first[uid], false)
-		crashed, _ = start(end, false)
+		crashed = start(true, false)
 		expect(t, kind+" after a crash in the new Pod", crashed, append([]string{"started started"}, replaced[name:]...))
 	}
 }
 
 func TestAContainerThatExitsKeepsItsEmptyDir(t *testing.T) {
 	c := openScratchOperator(t, "Deployment")
-	s := c.run(t, c.start, nil, "bash", "-c", hello+"[ -e /tmp/a ] || { touch /tmp/a; exit 1; }; sleep infinity")
+	s := c.run(t, nil, "bash", "-c", hello+"[ -e /tmp/a ] || { touch /tmp/a; exit 1; }; sleep infinity")
 	expectEqual(t, "restarts", finished(t, s).ended.Restarts, 1)
 }
 
 func TestDefaultFilesInAnEmptyDirNeedNoSecondRestart(t *testing.T) {
 	c := openScratchOperator(t, "Deployment")
-	s := finished(t, c.run(t, c.start, nil, "bash", "-c", hello+"ls -d /tmp/k8s*; sleep infinity"))
+	s := finished(t, c.run(t, nil, "bash", "-c", hello+"ls -d /tmp/k8s*; sleep infinity"))
 	expect(t, "output", s.ended.Output, []string{"/tmp/k8s-webhook-server"})
 	expectEqual(t, "HasPodFiles", s.ended.HasPodFiles, false)
+}
+
+func TestTheFilesOfAnEmptyDirStayAsTheyAreInACrash(t *testing.T) {
+	c := openScratchOperator(t, "Deployment")
+	const script = `[ -e /tmp/a ] || { echo >/tmp/a; ln /tmp/a /tmp/b; touch -d @1000 /tmp/a; }
+		stat -c '%Y %h' /tmp/a; curl -s -o /dev/null --json '{"metadata": {"name": "a"}}' 127.0.0.1:16443` + configMaps + `
+		sleep infinity`
+	first := finished(t, c.run(t, nil, "sh", "-c", script))
+	expectEqual(t, "the first write", first.writes[0].Subresource, "emptyDir")
+	s := finished(t, c.run(t, parseFaults(t, crashAfter(first.writes[0])), "sh", "-c", script))
+	expectFired(t, "the crash", s, true)
+	expect(t, "time and links", s.ended.Output, []string{"1000 2"})
+	expect(t, "writes, without that of the killed process", writes(s), []string{"create ConfigMap 201"})
 }

@@ -54,14 +54,14 @@ func TestEachReplicaHasItsOwnHostName(t *testing.T) {
 		ServiceAccount: new("none"),
 	}})
 	const script = `[ "$(uname -n)" = "$HOSTNAME" ] && getent hosts "$HOSTNAME" && exec "$0" stops`
-	s := finished(t, c.run(t, c.start, parseFault(t, "action: 'paused-leader'"), "sh", "-c", script, os.Args[0]))
+	s := finished(t, c.run(t, parseFaults(t, "action: 'paused-leader'"), "sh", "-c", script, os.Args[0]))
 	expectFired(t, "the takeover by the second replica", s, true)
 }
 
 func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
-	c, fault := given(t), parseFault(t, "action: 'paused-leader'")
+	c, fault := given(t), parseFaults(t, "action: 'paused-leader'")
 	for _, reaction := range []string{"exits", "stops", "continues"} {
-		s := finished(t, c.run(t, c.start, fault, "leading", reaction))
+		s := finished(t, c.run(t, fault, "leading", reaction))
 		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Name == "a" && w.Changed })
 		expectFired(t, "the pause of a leader that "+reaction, s, true)
 		if at < 0 {
@@ -70,5 +70,5 @@ func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
 			t.Errorf("Deposed of a leader that %s: got %t, want %t: %v", reaction, got, want, s.writes[:at+1])
 		}
 	}
-	expectFired(t, "the pause of a controller without leader election", c.run(t, c.start, fault, "follow"), false)
+	expectFired(t, "the pause of a controller without leader election", c.run(t, fault, "follow"), false)
 }

@@ -85,9 +85,9 @@ const findAddress = `ip=$(api pods/db | grep -o '"podIP": *"[0-9.]*' | grep -o '
 
 const serving = "containers: [{name: main, image: tools, command: [serve], readinessProbe: {tcpSocket: {port: 7000}}}]"
 
-func (c *client) script(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
+func (c *client) script(t *testing.T, faults []*protocol.Fault, text string) *transcript {
 	t.Helper()
-	s := c.run(t, id, fault, "bash", "-c", hello+shellTools+text+"\nsleep infinity")
+	s := c.run(t, faults, "bash", "-c", hello+shellTools+text+"\nsleep infinity")
 	if s.failed != nil {
 		t.Fatal(s.failed.Message)
 	}
@@ -114,7 +114,7 @@ func (c *client) podAtEnd(t *testing.T, s *transcript, name string) *corev1.Pod 
 func TestContainersFromImages(t *testing.T) {
 	c := reused(t)
 	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("3m")}))
-	output := func(t *testing.T, text string) []string { return c.script(t, c.start, nil, text).ended.Output }
+	output := func(t *testing.T, text string) []string { return c.script(t, nil, text).ended.Output }
 
 	t.Run("a container gets its inputs", func(t *testing.T) {
 		const look = `echo $(hostname) $NAME $KEY $(cat /config/key /about/name) $PWD; ` +
@@ -143,12 +143,12 @@ func TestContainersFromImages(t *testing.T) {
 				{`+shell("first", "sleep 2; echo first >>/common/order")+mount+`},
 				{`+shell("side", side)+mount+`, restartPolicy: Always}],
 			containers: [{`+shell("main", "sleep 1; echo main >>/common/order")+mount+`}]`)
-		s := c.script(t, c.start, nil, pod+"sleep 20; api pods/p/log?container=side")
+		s := c.script(t, nil, pod+"sleep 20; api pods/p/log?container=side")
 		expect(t, "output", s.ended.Output, []string{"first", "side", "main"})
 		expectEqual(t, "phase", c.podAtEnd(t, s, "p").Status.Phase, corev1.PodSucceeded)
 	})
 	t.Run("the image of a Pod that is gone counts as real", func(t *testing.T) {
-		s := c.script(t, c.start, nil, postPod("p", "restartPolicy: Never, containers: [{"+shell("main", "true")+"}]")+
+		s := c.script(t, nil, postPod("p", "restartPolicy: Never, containers: [{"+shell("main", "true")+"}]")+
 			"sleep 20; api pods/p -X DELETE -o /dev/null")
 		expect(t, "real images", s.ended.Observations.RealImages, []string{"tools:1"})
 	})
@@ -217,14 +217,14 @@ func TestContainersFromImages(t *testing.T) {
 			containers: [{`+shell("main", script)+`,
 				volumeMounts: [{name: common, mountPath: /common}],
 				livenessProbe: {exec: {command: [ls, /tmp/alive]}}}]`)
-		s := c.script(t, c.start, nil, pod+"sleep 60; api pods/p/log?previous=true")
+		s := c.script(t, nil, pod+"sleep 60; api pods/p/log?previous=true")
 		expect(t, "output", s.ended.Output, []string{"first"})
 		status := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0]
 		expectEqual(t, "restarts", status.RestartCount, 1)
 		expectEqual(t, "readiness", status.Ready, true)
 	})
 	t.Run("a Pod that never restarts fails with its probe", func(t *testing.T) {
-		s := c.script(t, c.start, nil, postPod("p", `restartPolicy: Never, terminationGracePeriodSeconds: 1,
+		s := c.script(t, nil, postPod("p", `restartPolicy: Never, terminationGracePeriodSeconds: 1,
 			containers: [{`+shell("main", "exec sleep infinity")+`, livenessProbe: {tcpSocket: {port: 1}}}]`))
 		expectEqual(t, "phase", c.podAtEnd(t, s, "p").Status.Phase, corev1.PodFailed)
 	})
@@ -233,7 +233,7 @@ func TestContainersFromImages(t *testing.T) {
 			command: [sh, -c, "trap 'exit 5' USR1; while :; do sleep 1; done"],
 			lifecycle: {postStart: {exec: {command: [sh, -c, "serve &"]}}},
 			readinessProbe: {tcpSocket: {port: 7000}}}]`)
-		s := c.script(t, c.start, nil, pod+`sleep 40; api pods/p | grep -o '"ready": *true' | tr -d ' '
+		s := c.script(t, nil, pod+`sleep 40; api pods/p | grep -o '"ready": *true' | tr -d ' '
 			api pods/p -o /dev/null -X PATCH -d '{"spec": {"containers": [{"name": "main", "image": "tools:2"}]}}'`)
 		expect(t, "output", s.ended.Output, []string{`"ready":true`})
 		status := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0]
@@ -248,7 +248,7 @@ func TestContainersFromImages(t *testing.T) {
 		expect(t, "output", got, []string{"leader refuses", "db"})
 	})
 	t.Run("a container that keeps failing is described with its log", func(t *testing.T) {
-		s := c.script(t, c.start, nil, postPod("p", "containers: [{"+shell("main", "echo no disk; exit 7")+"}]")+
+		s := c.script(t, nil, postPod("p", "containers: [{"+shell("main", "echo no disk; exit 7")+"}]")+
 			postPod("q", "containers: [{name: main, image: tools, command: [absent]}]"))
 		report := fmt.Sprint(s.ended.Observations.Views)
 		for _, want := range []string{"main exited with code 7, after this output: no disk", "absent"} {
@@ -326,18 +326,21 @@ func TestContainersFromImages(t *testing.T) {
 	const toServer = findAddress + "ask $ip; "
 	asksTwice := "api pods/db -o /dev/null || { " + postPod("db", serving) + "}; sleep 30; " + toServer + toServer
 	t.Run("a command is a crash point, at which only the controller dies", func(t *testing.T) {
-		s := c.script(t, c.start, nil, asksTwice)
+		s := c.script(t, nil, asksTwice)
 		sent := slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Verb != "send" })
 		if len(sent) != 1 || sent[0].Name != "db" || sent[0].Subresource != "PING" {
 			t.Fatalf("sent commands: got %v, want one PING to db", sent)
 		}
-		restored := c.script(t, sent[0].Snapshot, nil, toServer)
-		expect(t, "output", restored.ended.Output, []string{"db"})
+		restored := c.script(t, parseFaults(t, crashAfter(sent[0])), asksTwice)
+		expectFired(t, "the crash", restored, true)
+		expect(t, "output", restored.ended.Output, []string{"db", "db"})
+		expectSamePrefix(t, restored, s)
+		expectEqual(t, "the state is hidden", c.load(t, sent[0].Snapshot).HiddenState != "", true)
 		status := c.podAtEnd(t, restored, "db").Status.ContainerStatuses[0]
 		expectEqual(t, "restarts of the Pod", status.RestartCount, 0)
 	})
 	t.Run("only a command that goes on recurring is a poll", func(t *testing.T) {
-		s := c.script(t, c.start, nil, postPod("db", serving)+"sleep 30; "+findAddress+`exec 4<>/dev/tcp/$ip/7000
+		s := c.script(t, nil, postPod("db", serving)+"sleep 30; "+findAddress+`exec 4<>/dev/tcp/$ip/7000
 			for call in status status promote move move; do echo "SELECT $call()" >&4; read <&4; sleep 5; done
 			while sleep 30; do echo "SELECT status()" >&4; done`)
 		var isPoll []bool
@@ -352,7 +355,7 @@ func TestContainersFromImages(t *testing.T) {
 	})
 	t.Run("a run repeats exactly", func(t *testing.T) {
 		once := func() []string {
-			end := c.script(t, c.start, nil, asksTwice).ended
+			end := c.script(t, nil, asksTwice).ended
 			trace, _ := os.ReadFile(filepath.Join(c.dir, "logs", end.Log+".trace"))
 			return append(strings.Split(string(trace), "\n"), end.Snapshot)
 		}
@@ -364,7 +367,7 @@ func TestContainersFromImages(t *testing.T) {
 	})
 	t.Run("faults kill a container or evict a Pod", func(t *testing.T) {
 		whileIdle := func(fault string) *transcript {
-			return c.script(t, c.start, parseFault(t, fault+" trigger {moment: WHILE_IDLE}"), asksTwice)
+			return c.script(t, parseFaults(t, fault+" trigger {moment: WHILE_IDLE}"), asksTwice)
 		}
 		killed := whileIdle(`action: "killed-container" pod: "default/d*" container: "main"`)
 		expectFired(t, "the kill", killed, true)
@@ -401,18 +404,8 @@ func TestAnImageIsOlderThanItsContainers(t *testing.T) {
 	const script = `cd /usr/bin; touch /tmp/new; [ greet -ot /tmp/new ] && ls -t greet /tmp/new
 		perl -le 'print join " ", (stat "serve")[8..10]'`
 	pod := postPod("p", "restartPolicy: Never, containers: [{"+shell("main", script)+"}]")
-	s := c.script(t, c.start, nil, pod+"sleep 20; api pods/p/log")
+	s := c.script(t, nil, pod+"sleep 20; api pods/p/log")
 	expect(t, "output", s.ended.Output, []string{"/tmp/new", "greet", "978307200 978307200 978307200"})
-}
-
-func TestASnapshotThatDoesNotRepeatIsAnError(t *testing.T) {
-	c := reused(t)
-	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("1m"), Processes: writing(c.dir)}))
-	count := filepath.Join(c.dir, "count")
-	s := c.script(t, c.start, nil, "echo >>"+count+"; "+postPod("db", serving)+`sleep 15
-		api configmaps -o /dev/null -d '{"metadata": {"name": "run-'$(wc -l <`+count+`)'"}}'`)
-	again := c.run(t, s.converged[0].Snapshot, nil, "true")
-	expectContains(t, "failure of the run from the snapshot", again.failed.GetMessage(), "needs an exact repetition")
 }
 
 func TestClientsWriteAndVerifyData(t *testing.T) {
@@ -447,7 +440,7 @@ spec:
 	}
 	c.open(t, withTools(t, campaign))
 	var failures []string
-	for _, point := range c.script(t, c.start, nil, "").converged {
+	for _, point := range c.script(t, nil, "").converged {
 		failures = append(failures, point.VerifyFailure)
 	}
 	expect(t, "failures of verify", failures,
@@ -466,7 +459,7 @@ func TestAContainerReachesTheDependencyThroughAService(t *testing.T) {
 	q.Campaign.Dependency = new("HOSTNAME=outside exec " + q.Images[0].Root + "/usr/bin/serve")
 	c.open(t, q)
 	const ask = "exec 4<>/dev/tcp/db/7000; echo >&4; read name <&4; echo $name"
-	s := c.script(t, c.start, nil, post("services", "{metadata: {name: db}, spec: {ports: [{port: 7000}]}}")+
+	s := c.script(t, nil, post("services", "{metadata: {name: db}, spec: {ports: [{port: 7000}]}}")+
 		postPod("p", "restartPolicy: Never, containers: [{"+shell("main", ask)+"}]")+
 		"sleep 20; api pods/p/log")
 	expect(t, "output", s.ended.Output, []string{"outside"})
@@ -485,7 +478,7 @@ func TestTheBuiltInControllersSeeAStubsWriteAtOnce(t *testing.T) {
 				Environment: map[string]string{"POST": shellTools + postPod("late", anyContainer)},
 				Campaign:    campaign,
 			})
-			late := c.podAtEnd(t, c.script(t, c.start, nil, postPod("first", anyContainer)), "late")
+			late := c.podAtEnd(t, c.script(t, nil, postPod("first", anyContainer)), "late")
 			delay := late.Status.StartTime.Sub(late.CreationTimestamp.Time) // it is Pending for 10 s
 			expectAtMost(t, "time from the Pod's creation to its start", delay, 11*time.Second)
 		})
@@ -514,14 +507,14 @@ spec:
 
 	t.Run("its exit code, log and message are the Pod's", func(t *testing.T) {
 		pod := stub("p", "Never", "echo said; printf why >$TERMINATION_LOG; exit 2")
-		s := c.script(t, c.start, nil, pod+"sleep 15; api pods/p/log")
+		s := c.script(t, nil, pod+"sleep 15; api pods/p/log")
 		expect(t, "output", s.ended.Output, []string{"said"})
 		end := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0].State.Terminated
 		expectEqual(t, "exit code", end.ExitCode, 2)
 		expectEqual(t, "termination message", end.Message, "why")
 	})
 	t.Run("it calls Services and writes objects in its own name", func(t *testing.T) {
-		s := c.script(t, c.start, nil, stub("p", "Never", `curl -s web >$STUB_DIR/seen; sh -c "$CREATE" sh by-pod`))
+		s := c.script(t, nil, stub("p", "Never", `curl -s web >$STUB_DIR/seen; sh -c "$CREATE" sh by-pod`))
 		expect(t, "writes", writes(s), []string{"create Pod 201"})
 		end := c.load(t, s.ended.Snapshot)
 		external, _ := c.store(t).Blob(end.External)
@@ -532,12 +525,12 @@ spec:
 	})
 	t.Run("it may run for a while and decide its readiness", func(t *testing.T) {
 		pod := stub("p", "Never", "echo false >$POD_READY; sleep 30; echo true >$POD_READY; sleep 30")
-		s := c.script(t, c.start, nil, pod+"sleep 20; for i in 1 2 3; do "+show+"sleep 30; done")
+		s := c.script(t, nil, pod+"sleep 20; for i in 1 2 3; do "+show+"sleep 30; done")
 		expect(t, "output", s.ended.Output,
 			[]string{"phase:Running ready:false", "phase:Running ready:true", "phase:Succeeded ready:false"})
 	})
 	t.Run("a Pod that always restarts goes on after the exit code 0", func(t *testing.T) {
-		s := c.script(t, c.start, nil, stub("p", "Always", "echo once")+"sleep 60; "+show+"api pods/p/log")
+		s := c.script(t, nil, stub("p", "Always", "echo once")+"sleep 60; "+show+"api pods/p/log")
 		expect(t, "output", s.ended.Output, []string{"phase:Running ready:true", "once"})
 	})
 }

@@ -108,9 +108,9 @@ func TestABundleInstallsTheOperator(t *testing.T) {
 	}
 	script := write(t, "show", "#!/bin/sh\necho \"$* $OWN\"")
 	os.Chmod(script, 0o755)
-	expect(t, "output", c.run(t, c.start, nil, script).ended.GetOutput(),
+	expect(t, "output", c.run(t, nil, script).ended.GetOutput(),
 		[]string{"serve --namespace=system --extra system"})
-	expect(t, "output", c.run(t, c.start, nil, script, "own").ended.GetOutput(),
+	expect(t, "output", c.run(t, nil, script, "own").ended.GetOutput(),
 		[]string{"own --namespace=system --extra system"})
 }
 
@@ -139,7 +139,7 @@ for owner in (one["metadata"]["ownerReferences"] for _ in range(2)):
     one = get(f"apis/apps/v1/namespaces/system/{owner[0]['kind'].lower()}s/{owner[0]['name']}")
     print(one["kind"], one["metadata"]["uid"] == owner[0]["uid"])
 `
-	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "own.py", script))
+	s := c.run(t, nil, "/usr/bin/python3", write(t, "own.py", script))
 	expect(t, "output", s.ended.GetOutput(),
 		[]string{"mounted copied /stopgap-app", "True 127.0.0.1", "Running", "ReplicaSet True", "Deployment True"})
 	if len(s.writes) > 0 {
@@ -182,7 +182,7 @@ server.serve_forever(poll_interval=3600)
 		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
 		PodStub:   new("curl -sf callback.system/done"),
 	}})
-	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "server.py", script))
+	s := c.run(t, nil, "/usr/bin/python3", write(t, "server.py", script))
 	expect(t, "output", s.ended.GetOutput(), []string{"called /done"})
 	expectEqual(t, "phase", c.podAtEnd(t, s, "p").Status.Phase, "Succeeded")
 }
@@ -203,7 +203,7 @@ spec:
 	q.Bundle = []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}
 	c.open(t, q)
 	for range 3 {
-		s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity")
+		s := c.run(t, nil, "bash", "-c", hello+"sleep infinity")
 		if got := s.ended.GetObservations().GetRealImages(); len(got) != 1 {
 			t.Fatalf("real images: got %v, want one\nend: %v\nfailure: %v", got, s.ended, s.failed)
 		}
@@ -231,7 +231,7 @@ func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
 	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", bundle)}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{"sh"}, Files: files}},
 	}})
-	s := c.run(t, c.start, nil, "sh", "-c",
+	s := c.run(t, nil, "sh", "-c",
 		"cd /stopgap-app; touch new 2>&-; echo *; cat same lib/* /stopgap-29 conf/*; echo")
 	expect(t, "output", s.ended.GetOutput(),
 		[]string{"conf lib same", "base/same", "base/lib/kept", "more/lib/replaced", "base/same", "mounted"})
@@ -303,23 +303,22 @@ status: {used: {pods: "7"}}
 		}
 		return s.writes[at].Ms
 	}
-	s := c.run(t, c.start, nil, "sleep", "infinity")
+	s := c.run(t, nil, "sleep", "infinity")
 	expect(t, "writes", writes(s), []string{"create Secret 201", "update ConfigMap 200"})
 	expect(t, "unmet expectations", unmetIn(s.ended), []string{isPatched})
 	// A restart, and steps while the controller is down, wait just as long.
-	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
-		c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 2}, "sleep", "infinity")} {
+	for _, run := range []*transcript{s, c.run(t, parseFaults(t, "action: 'early-step' steps: 1", "action: 'crash' "+strings.Replace(afterSecret, "occurrence", "step: 1 occurrence", 1)), "sleep", "infinity"),
+		c.run(t, parseFaults(t, "action: 'early-step' steps: 2"), "sleep", "infinity")} {
 		if ms := patchMs(run); ms < 3*hour-1000 || ms > 4*hour {
 			t.Errorf("time of the patch: got %d ms, want %d to %d", ms, 3*hour-1000, 4*hour)
 		}
 	}
 
-	exited := c.run(t, c.start, nil, "sh", "-c", "sleep 1; exit 3")
+	exited := c.run(t, nil, "sh", "-c", "sleep 1; exit 3")
 	expectReason(t, exited, protocol.Ended_EXITED)
 	expectOutputLine(t, exited, "process 1 exited with code 3")
 
-	terminated := c.run(t, c.start, parseFault(t, `action: "shutdown" `+afterSecret),
+	terminated := c.run(t, parseFaults(t, `action: "shutdown" `+afterSecret),
 		"sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity & wait")
-	expectReason(t, terminated, protocol.Ended_TERMINATED)
-	expectOutputLine(t, terminated, "finished")
+	expectContains(t, "log", c.log(t, terminated), "finished\n")
 }

@@ -42,17 +42,17 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 	const look = `hostname; env | sort | cksum; find "$HOME" "$TMPDIR" /private/stubs -xdev | sort | cksum`
 	fresh := launchAlone(t)
 	fresh.open(t, campaign())
-	_, wantRun := fresh.record(t, fresh.start, nil)
-	wantView := fresh.run(t, fresh.start, nil, "sh", "-c", look).ended.GetOutput()
+	_, wantRun := fresh.record(t, nil)
+	wantView := fresh.run(t, nil, "sh", "-c", look).ended.GetOutput()
 
 	earlier := reused(t)
 	openHooked(t, earlier, versioned, plan, hooks, task, permissions)
-	earlier.run(t, earlier.start, nil, "follow")
+	earlier.run(t, nil, "follow")
 	earlier.open(t, &protocol.OpenRequest{Environment: map[string]string{"EARLIER": "1"}, Campaign: &protocol.Campaign{
 		Apply:   []string{write(t, "task.yaml", task)},
 		PodStub: new(`touch "$STUB_DIR/earlier"`),
 	}})
-	earlier.record(t, earlier.start, parseFault(t, "action: 'second-process'"))
+	earlier.record(t, parseFaults(t, "action: 'second-process'"))
 
 	later := reused(t)
 	later.open(t, campaign())
@@ -60,10 +60,10 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 		t.Errorf("initial snapshot after other campaigns:\ngot %v\nwant %v",
 			later.load(t, later.start), fresh.load(t, fresh.start))
 	}
-	if _, got := later.record(t, later.start, nil); got != wantRun {
+	if _, got := later.record(t, nil); got != wantRun {
 		t.Errorf("run after other campaigns:\ngot %s\nwant %s", got, wantRun)
 	}
-	expect(t, "output", later.run(t, later.start, nil, "sh", "-c", look).ended.GetOutput(), wantView)
+	expect(t, "output", later.run(t, nil, "sh", "-c", look).ended.GetOutput(), wantView)
 
 	// The seed has decided the API server's certificate.
 	other, s := campaign(), &transcript{}
@@ -85,17 +85,17 @@ func TestOtherStepsKeepTheInstallation(t *testing.T) {
 	wait := &protocol.Step{Action: &protocol.Step_Advance{Advance: "1h"}}
 	whole := reused(t)
 	whole.open(t, campaign(wait, again))
-	_, want := whole.record(t, whole.start, nil)
+	_, want := whole.record(t, nil)
 
 	c := reused(t)
 	c.open(t, campaign())
-	c.record(t, c.start, nil)
+	c.record(t, nil)
 	if err := os.Remove(crd); err != nil { // a whole set-up would now fail
 		t.Fatal(err)
 	}
 	c.open(t, campaign(wait, again))
 	expectEqual(t, "initial snapshot", c.start, whole.start)
-	if _, got := c.record(t, c.start, nil); got != want {
+	if _, got := c.record(t, nil); got != want {
 		t.Errorf("run with the kept installation:\ngot %s\nwant %s", got, want)
 	}
 }

@@ -64,23 +64,21 @@ func TestTheControllerIsAPodOfWhichOnlyVolumesSurviveACrash(t *testing.T) {
 		})
 		q.Bundle = []string{write(t, "bundle.yaml", fmt.Sprintf(statefulOperator, image))}
 		c.open(t, q)
-		first := finished(t, c.run(t, c.start, nil, "sh", "-c", script))
+		first := finished(t, c.run(t, nil, "sh", "-c", script))
 		want := []string{"/data started", "/scratch prepared started", "/var started", root, "operator"}
 		expect(t, "output", first.ended.Output, want)
 		created := first.writes[len(first.writes)-1]
 		expectEqual(t, "the last write with the image "+image, created.Kind, "ConfigMap")
 		want[0], want[1] = "/data started started", "/scratch prepared started started"
-		expect(t, "output", finished(t, c.run(t, created.Snapshot, nil, "sh", "-c", script)).ended.Output, want)
-		c.replacesPod = true
+		expect(t, "output", finished(t, c.run(t, parseFaults(t, crashAfter(created)), "sh", "-c", script)).ended.Output, want)
 		want[1] = "/scratch prepared started"
-		expect(t, "output in a new Pod", finished(t, c.run(t, created.Snapshot, nil, "sh", "-c", script)).ended.Output, want)
-		c.replacesPod = false
+		expect(t, "output in a new Pod", finished(t, c.run(t, parseFaults(t, crashAfter(created)+" replaces_pod: true"), "sh", "-c", script)).ended.Output, want)
 	}
 }
 
 func TestEachRestartDiscardsTheFilesOfTheProject(t *testing.T) {
 	c := given(t)
-	end := c.run(t, c.start, nil, "sh", "-c", "echo started >>left; cat left; exit 1").ended
+	end := c.run(t, nil, "sh", "-c", "echo started >>left; cat left; exit 1").ended
 	expect(t, "output", end.GetOutput(), []string{"started"})
 	expectEqual(t, "the file is on the host", os.Remove("left") == nil, false)
 	expectAtLeast(t, "restarts", end.GetRestarts(), 1)
@@ -90,7 +88,7 @@ func TestTheFirstProcessLeadsToNoFileOfTheHost(t *testing.T) {
 	c := given(t)
 	marker := write(t, "marker", "reached\n")
 	script := hello + "cat /proc/1/root" + marker + " 2>/dev/null || echo hidden; sleep infinity"
-	expect(t, "output", c.run(t, c.start, nil, "bash", "-c", script).ended.GetOutput(),
+	expect(t, "output", c.run(t, nil, "bash", "-c", script).ended.GetOutput(),
 		[]string{"hidden"})
 }
 
@@ -102,7 +100,7 @@ func TestKernelSettingsAreReadOnly(t *testing.T) {
 		c := launch(t) // a sandbox cannot change its clock
 		defer c.close()
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{RealTime: &realTime, RealHorizon: new("1s")}})
-		expect(t, "output", c.run(t, c.start, nil, "bash", "-c", hello+script).ended.GetOutput(),
+		expect(t, "output", c.run(t, nil, "bash", "-c", hello+script).ended.GetOutput(),
 			[]string{"read-only vm/max_map_count", "read-only net/ipv4/ip_forward"})
 	}
 }
@@ -113,9 +111,8 @@ func TestTheFilesOfAStepSurviveACrashOfTheController(t *testing.T) {
 		Steps:  []*protocol.Step{{Action: &protocol.Step_Run{Run: &protocol.Client{Command: new("touch /tmp/login")}}}},
 		Verify: &protocol.Client{Command: new("cat /tmp/login")},
 	}})
-	first := c.script(t, c.start, nil, "")
-	restarted := c.script(t, first.converged[1].Snapshot, nil, "")
-	expectEqual(t, "failure of verify", restarted.converged[0].VerifyFailure, "")
+	restarted := c.script(t, parseFaults(t, "action: 'crash' trigger {moment: WHILE_IDLE step: 1}"), "")
+	expectEqual(t, "failure of verify", restarted.converged[2].VerifyFailure, "")
 }
 
 func TestALateAggregatedRoleIsReported(t *testing.T) {
@@ -131,7 +128,7 @@ rules: [{apiGroups: [a], resources: [b], verbs: [get]}]
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Steps: []*protocol.Step{{Action: &protocol.Step_Apply{Apply: write(t, "role.yaml", role)}}},
 	}})
-	if missing := c.script(t, c.start, nil, "").ended.Observations.MissingFeatures; len(missing) != 1 {
+	if missing := c.script(t, nil, "").ended.Observations.MissingFeatures; len(missing) != 1 {
 		t.Errorf("missing features: got %v, want one", missing)
 	}
 }

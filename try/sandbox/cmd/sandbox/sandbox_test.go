@@ -64,7 +64,7 @@ type client struct {
 	// For the following runs.
 	hasWorkLeft   bool // the answer to each question
 	seed          uint64
-	replacesPod   bool
+	oldCommand    []string
 	longestWaitMs []int64
 }
 
@@ -164,15 +164,14 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 }
 
 // run executes a whole run of a test controller or another command.
-func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
+func (c *client) run(t *testing.T, faults []*protocol.Fault, command ...string) *transcript {
 	t.Helper()
 	q := &protocol.RunRequest{
-		Snapshot:      id,
 		Command:       command,
-		Fault:         fault,
+		Faults:        faults,
 		TimeoutMs:     60000,
 		Seed:          c.seed,
-		ReplacesPod:   c.replacesPod,
+		OldCommand:    c.oldCommand,
 		LongestWaitMs: c.longestWaitMs,
 	}
 	if _, ok := testControllers[command[0]]; ok {
@@ -215,7 +214,7 @@ func writing(path string) []*protocol.Process {
 	return []*protocol.Process{{Files: []string{path + ":rw"}}}
 }
 
-// given returns the sandbox that most tests share. Each run restores its own snapshot.
+// given returns the sandbox that most tests share. Each run restores the initial snapshot.
 func given(t *testing.T) *client {
 	t.Helper()
 	tier.Full(t)
@@ -316,20 +315,21 @@ func expectOutputLine(t *testing.T, s *transcript, line string) {
 	}
 }
 
-// expectFired checks whether the fault of a run has fired. The run must have an end.
+// expectFired checks whether all faults of a run have fired. The run must have an end.
 func expectFired(t *testing.T, fault string, s *transcript, want bool) {
 	t.Helper()
 	if s.ended == nil {
 		t.Fatalf("run with %s: got the failure %v, want an end", fault, s.failed)
 	}
-	if got := s.ended.FaultFired; got != want {
-		t.Errorf("FaultFired of %s: got %t, want %t\nend: %v", fault, got, want, s.ended)
+	hasNotFired := func(one *protocol.Injection) bool { return !one.Fired }
+	if got := !slices.ContainsFunc(s.ended.Injections, hasNotFired); got != want {
+		t.Errorf("Fired of %s: got %t, want %t\nend: %v", fault, got, want, s.ended)
 	}
 }
 
 func TestEachWriteHasASnapshot(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "follow")
+	s := c.run(t, nil, "follow")
 	expect(t, "writes", writes(s), []string{"create Secret 201", "update ConfigMap 200"})
 	expectEqual(t, "object of the first write", s.writes[0].Name, "made")
 	if first := s.writes[0].Snapshot; first == c.start || first == s.writes[1].Snapshot {
@@ -337,59 +337,21 @@ func TestEachWriteHasASnapshot(t *testing.T) {
 			first, c.start, s.writes[1].Snapshot)
 	}
 	expectEqual(t, "snapshot at convergence", s.converged[0].Snapshot, s.writes[1].Snapshot)
-	// A new process continues from each snapshot.
-	expect(t, "writes", writes(c.run(t, s.writes[0].Snapshot, nil, "follow")),
-		[]string{"create Secret 409", "update ConfigMap 200"})
-	expect(t, "writes", writes(c.run(t, s.writes[1].Snapshot, nil, "follow")), nil)
 }
 
-func TestAStepContinuesAfterACrash(t *testing.T) {
-	c := given(t)
-	byUser := func(s *transcript) []*protocol.WriteRecord {
-		return slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool {
-			return w.By != protocol.WriteRecord_USER
-		})
-	}
-	first := byUser(c.run(t, c.start, nil, "follow"))[0]
-	restarted := c.run(t, first.Snapshot, nil, "follow")
-	expectEqual(t, "steps done at convergence", restarted.converged[0].Step, 1)
-	expectEqual(t, "the user's object before the crash", first.Name, "wanted")
-	expectEqual(t, "the user's object after the crash", byUser(restarted)[0].Name, "wanted-too")
-}
-
-func TestRestorePreservesMetadata(t *testing.T) {
-	c := given(t)
-	s := c.run(t, c.start, nil, "follow")
-	before := map[string][]string{}
-	for _, id := range []string{c.start, s.writes[0].Snapshot, s.writes[1].Snapshot} {
-		before[id] = c.run(t, id, nil, "show").ended.GetOutput()
-	}
-	if slices.Equal(before[s.writes[0].Snapshot], before[s.writes[1].Snapshot]) {
-		t.Errorf("metadata after each of two writes: got %q twice, want a difference", before[s.writes[0].Snapshot])
-	}
-	for range 2 {
-		for id, want := range before {
-			expect(t, "output", c.run(t, id, nil, "show").ended.GetOutput(), want)
+// parseFaults parses faults in protobuf text format, and omits empty texts.
+func parseFaults(t *testing.T, texts ...string) (all []*protocol.Fault) {
+	t.Helper()
+	for _, text := range texts {
+		fault := &protocol.Fault{}
+		if err := prototext.Unmarshal([]byte(text), fault); err != nil {
+			t.Fatal(err)
+		}
+		if text != "" {
+			all = append(all, fault)
 		}
 	}
-	other := launch(t, "sh", "-c", `exec "$0" --directory `+c.dir) // as in a campaign
-	defer other.process.Wait()
-	defer other.input.Close()
-	other.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
-	for id, want := range before {
-		expect(t, "output", other.run(t, id, nil, "show").ended.GetOutput(), want)
-	}
-	os.RemoveAll(other.dir)
-}
-
-// parseFault parses a fault in protobuf text format.
-func parseFault(t *testing.T, text string) *protocol.Fault {
-	t.Helper()
-	h := &protocol.Fault{}
-	if err := prototext.Unmarshal([]byte(text), h); err != nil {
-		t.Fatal(err)
-	}
-	return h
+	return all
 }
 
 // Triggers at the first write of follow.
@@ -401,66 +363,48 @@ const (
 
 func TestFaults(t *testing.T) {
 	c := given(t)
-	end := c.run(t, c.start, nil, "follow").converged[0].Snapshot
 	for _, test := range []struct {
 		fault string
-		id    string
 		want  []string
 	}{
 		{
 			fault: `action: "lost-request" ` + beforeSecret,
-			id:    c.start,
 			want:  []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "lost-response" ` + afterSecret,
-			id:    c.start,
 			want:  []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "shutdown" ` + afterSecret,
-			id:    c.start,
-			want:  []string{"create Secret 201"},
+			want:  []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "rejected-write" ` + beforeSecret + " code: 403",
-			id:    c.start,
 			want:  []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "rejected-write" ` + beforeSecret + " code: 500 max_rejections: 2",
-			id:    c.start,
 			want:  []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "delayed-watch" group_kind: "/ConfigMap"`,
-			id:    c.start,
 			want:  []string{"create Secret 201", "update ConfigMap 200"},
 		},
 		{
 			fault: `action: "disconnected-watch" group_kind: "/ConfigMap" ` + beforeSecret,
-			id:    c.start,
 			want:  []string{"create Secret 201", "update ConfigMap 200"},
 		},
 		{
-			fault: `action: "stale-state" snapshot: "` + c.start + `"`,
-			id:    end,
-			want:  []string{"create Secret 409", "update ConfigMap 409"},
-		},
-		{
 			fault: `action: "downtime" seconds: 604800`,
-			id:    c.start,
 			want:  []string{"create Secret 201", "update ConfigMap 200"},
 		},
 	} {
 		t.Run(test.fault, func(t *testing.T) {
-			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
+			s := c.run(t, parseFaults(t, test.fault), "follow")
 			expect(t, "writes", writes(s), test.want)
 			expectFired(t, test.fault, s, true)
-			got, want := s.ended.GetReason() == protocol.Ended_TERMINATED, strings.Contains(test.fault, "shutdown")
-			if got != want {
-				t.Errorf("terminated: got %t, want %t\nend: %v\nfailure: %v", got, want, s.ended, s.failed)
-			}
+			expectReason(t, s, protocol.Ended_FINISHED)
 		})
 	}
 }
@@ -471,11 +415,11 @@ func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 		false: protocol.WriteRecord_CONTROLLER,
 		true:  protocol.WriteRecord_CLUSTER,
 	} {
-		fault := &protocol.Fault{}
+		var fault []*protocol.Fault
 		if isBusy {
-			fault.Action = "busy-cluster"
+			fault = parseFaults(t, "action: 'busy-cluster'")
 		}
-		s := c.run(t, c.start, fault, "hurry")
+		s := c.run(t, fault, "hurry")
 		if len(s.writes) < 4 || s.writes[1].By != second {
 			t.Errorf("writes with busy=%t: got %v, want at least 4, the second by %v", isBusy, s.writes, second)
 		}
@@ -486,7 +430,7 @@ func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 	c := given(t)
 	for _, code := range []int{403, 429, 500} {
 		fault := fmt.Sprintf(`action: "rejected-write" %s code: %d max_rejections: 1000`, beforeSecret, code)
-		s := c.run(t, c.start, parseFault(t, fault), "follow")
+		s := c.run(t, parseFaults(t, fault), "follow")
 		got := writes(s)
 		expectFired(t, fmt.Sprint("the rejection with ", code), s, true)
 		if len(got) < 4 {
@@ -504,8 +448,8 @@ const updateOfTask = `write {verb: "update" kind: "ConfigMap" namespace: "defaul
 
 func TestAConflictComesWithAWatchEvent(t *testing.T) {
 	c := given(t)
-	fault := parseFault(t, "action: 'conflict' trigger {moment: BEFORE_WRITE "+updateOfTask+"}")
-	s := c.run(t, c.start, fault, "follow")
+	fault := parseFaults(t, "action: 'conflict' trigger {moment: BEFORE_WRITE "+updateOfTask+"}")
+	s := c.run(t, fault, "follow")
 	// This controller does not retry after a conflict.
 	expect(t, "writes", writes(s)[:4],
 		[]string{"create Secret 201", "update ConfigMap 409", "create Secret 409", "update ConfigMap 200"})
@@ -520,7 +464,7 @@ func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
 		for _, isLate := range []bool{false, true} {
 			text := fmt.Sprintf("action: %q trigger {moment: AFTER_WRITE %s} at_convergence: %t",
 				fault, updateOfTask, isLate)
-			s := c.run(t, c.start, parseFault(t, text), "follow")
+			s := c.run(t, parseFaults(t, text), "follow")
 			at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Actor == "another actor" })
 			w := s.writes[at]
 			objects, _ := c.store(t).ObjectsOf(w.Snapshot)
@@ -536,15 +480,15 @@ func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
 
 func TestALeaderLosesItsLeaseAndIsRestarted(t *testing.T) {
 	c := given(t)
-	fault := parseFault(t, "action: 'lost-lease' trigger {moment: AFTER_CONVERGENCE}")
-	s := finished(t, c.run(t, c.start, fault, "electing"))
+	fault := parseFaults(t, "action: 'lost-lease' trigger {moment: AFTER_CONVERGENCE}")
+	s := finished(t, c.run(t, fault, "electing"))
 	expectFired(t, "the lost lease", s, true)
 	expectAtLeast(t, "restarts", s.ended.Restarts, 1)
 }
 
 func TestWorkloadSteps(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "follow")
+	s := c.run(t, nil, "follow")
 	users := slices.DeleteFunc(s.writes, func(d *protocol.WriteRecord) bool {
 		return d.By != protocol.WriteRecord_USER
 	})
@@ -558,14 +502,14 @@ func TestWorkloadSteps(t *testing.T) {
 			t.Errorf("steps done after %s %s: got %d, want %d", users[i].Verb, users[i].Name, w.StepsDone, made)
 		}
 	}
-	first := c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 1}, "follow").writes[0]
+	first := c.run(t, parseFaults(t, "action: 'early-step' steps: 1"), "follow").writes[0]
 	expectEqual(t, "first writer with an early step", first.By, protocol.WriteRecord_USER)
 	expectEqual(t, "first object with an early step", first.Name, "wanted")
 }
 
 func TestExecIsStubbedAndRecorded(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "command")
+	s := c.run(t, nil, "command")
 	expect(t, "writes", writes(s), []string{"exec Pod 200", "exec Pod 200"})
 	if len(s.ended.GetOutput()) != 2 {
 		t.Errorf("output: got %q, want 2 lines", s.ended.GetOutput())
@@ -603,15 +547,14 @@ func (c *client) load(t *testing.T, id string) *protocol.Snapshot {
 func TestSnapshotsIncludeExternalState(t *testing.T) {
 	c := given(t)
 	dependency := filepath.Join(c.dir, "outside")
-	s := c.run(t, c.start, nil, "sh", "-c", "echo second > "+dependency+"; BE_CONTROLLER=follow exec "+os.Args[0])
+	s := c.run(t, nil, "sh", "-c", "echo second > "+dependency+"; BE_CONTROLLER=follow exec "+os.Args[0])
 	if len(s.writes) == 0 || s.writes[0].By != protocol.WriteRecord_EXTERNAL {
 		t.Fatalf("writes: got %v, want an external one first\noutput: %q", s.writes, s.ended.GetOutput())
 	}
-	c.run(t, c.start, nil, "show")
+	c.run(t, nil, "show")
 	text, _ := os.ReadFile(dependency)
 	expectEqual(t, "state from the initial snapshot", string(text), "first")
-	c.run(t, s.writes[0].Snapshot, nil, "show")
-	text, _ = os.ReadFile(dependency)
+	text, _ = c.store(t).Blob(c.load(t, s.writes[0].Snapshot).External)
 	expectEqual(t, "state from the snapshot of the write", string(text), "second\n")
 }
 
@@ -620,25 +563,25 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	notes := write(t, "notes", "")
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Processes:         writing(filepath.Dir(notes)),
-		Thorough:          new(true),
 		Dependency:        new("BE_LEDGER=" + notes + " exec " + os.Args[0]),
 		DependencyDump:    new("echo >> " + notes + ".dumps; cat " + notes),
 		DependencyRestore: new("cat > " + notes),
 	}})
 	script := "exec 4<>/dev/tcp/127.0.0.1/5433; " +
 		"for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
-	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
+	s := c.run(t, nil, "bash", "-c", hello+script)
 	const external = protocol.WriteRecord_EXTERNAL
 	if len(s.writes) != 2 || s.writes[0].By != external || s.writes[1].By != external {
 		t.Fatalf("writes: got %v, want two external ones\nend: %v", s.writes, s.ended)
 	}
-	c.run(t, s.writes[0].Snapshot, nil, "true")
+	const ifFirst = "[ -s $0 ] && exec sleep infinity; "
+	c.run(t, parseFaults(t, crashAfter(s.writes[0])), "bash", "-c", hello+ifFirst+script, notes)
 	text, _ := os.ReadFile(notes)
 	expectEqual(t, "state between the two requests", string(text), "begun\n")
 
 	t.Run("skipped dumps lose no change", func(t *testing.T) {
 		changes := func(script string) int {
-			return len(c.run(t, c.start, nil, "bash", "-c", hello+script+"; while sleep 1; do :; done").writes)
+			return len(c.run(t, nil, "bash", "-c", hello+script+"; while sleep 1; do :; done").writes)
 		}
 		twice := func(change string) string { return "for i in 1 2; do sleep 5; " + change + "; done" }
 		const connect, send = "exec 4<>/dev/tcp/127.0.0.1/5433; ", "echo $i >&4; read reply <&4"
@@ -650,7 +593,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		expectEqual(t, "changes over TCP", changes(connect+twice(send)), 2)
 		expectEqual(t, "changes through a file", changes("sleep 5; echo 0 >> "+notes), 1)
 		c.longestWaitMs = nil
-		s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity")
+		s := c.run(t, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity")
 		expectEqual(t, "changes through a file without the shortcut", len(s.writes), 2)
 		if got := s.ended.LongestWaitMs; len(got) != 0 {
 			t.Errorf("LongestWaitMs after changes through a file: got %v, want none", got)
@@ -664,13 +607,13 @@ func TestEachRunGivesTheDependencyEmptyDirectories(t *testing.T) {
 		Dependency: new(`mkdir ~/a "$STUB_DIR/a" "$TMPDIR/a" && exec sleep infinity`),
 	}})
 	for range 2 {
-		finished(t, c.run(t, c.start, nil, "follow"))
+		finished(t, c.run(t, nil, "follow"))
 	}
 }
 
 func TestInvariants(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "follow")
+	s := c.run(t, nil, "follow")
 	for _, w := range s.writes {
 		if len(w.Violations) != 1 || w.Violations[0].Object != "Secret/default/made" {
 			t.Errorf("violations after %s %s: got %v, want one by Secret/default/made", w.Verb, w.Name, w.Violations)
@@ -685,7 +628,7 @@ func TestInvariants(t *testing.T) {
 
 func TestPollingControllerSeesTheLastClusterWrite(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "poll")
+	s := c.run(t, nil, "poll")
 	expect(t, "writes", writes(s), []string{"create Pod 201", "create Secret 201"})
 }
 
@@ -697,15 +640,15 @@ printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 
   'Host: 127.0.0.1' 'Origin: http://127.0.0.1' 'Upgrade: websocket' 'Connection: Upgrade' \
   'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
 head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep infinity`
-	for _, fault := range []*protocol.Fault{nil, {Action: "delayed-watch", GroupKind: "/ConfigMap"}} {
-		s := c.run(t, c.start, fault, "bash", "-c", script)
+	for _, fault := range []string{"", "action: 'delayed-watch' group_kind: '/ConfigMap'"} {
+		s := c.run(t, parseFaults(t, fault), "bash", "-c", script)
 		expect(t, "output", s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
 	}
 }
 
 func TestInClusterConfiguration(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
+	s := c.run(t, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
 	expect(t, "output", s.ended.GetOutput(), []string{"v1.34.3"})
 	expectNoFile(t, kubelet.ServiceAccountDir)
 }
@@ -715,18 +658,18 @@ func TestTheAPIHasItsClusterName(t *testing.T) {
 	const curl = `cd ` + kubelet.ServiceAccountDir + `; ` +
 		`curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
 	for _, name := range []string{"kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes"} {
-		expect(t, "response from "+name, c.run(t, c.start, nil, "sh", "-c", curl, name).ended.GetOutput(),
+		expect(t, "response from "+name, c.run(t, nil, "sh", "-c", curl, name).ended.GetOutput(),
 			[]string{"200"})
 	}
 	// A controller that does not use the name may have its port.
 	const listen = "import socket; print(socket.create_server(('', 443)).getsockname()[1])"
-	s := c.run(t, c.start, nil, "/usr/bin/python3", "-c", listen)
+	s := c.run(t, nil, "/usr/bin/python3", "-c", listen)
 	expect(t, "bound port", s.ended.GetOutput()[:1], []string{"443"})
 }
 
 func TestListensOnlyOnLoopback(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, nil, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
+	s := c.run(t, nil, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
 	if len(s.ended.GetOutput()) == 0 {
 		t.Error("listening sockets: got none, want at least one")
 	}
@@ -766,7 +709,6 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 			mark := "MARK=" + filepath.Base(c.dir)
 			const script = "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do : >/dev/null; done"
 			c.send(t, &protocol.RunRequest{
-				Snapshot:    c.start,
 				Command:     []string{"sh", "-c", script},
 				TimeoutMs:   60000,
 				Environment: map[string]string{"MARK": filepath.Base(c.dir)},

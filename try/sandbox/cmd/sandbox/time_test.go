@@ -138,14 +138,14 @@ func finished(t *testing.T, s *transcript) *transcript {
 
 func TestLongTimersFireBeforeTheNextStep(t *testing.T) {
 	c := given(t)
-	first := finished(t, c.run(t, c.start, nil, "timed", "late")).converged[0]
+	first := finished(t, c.run(t, nil, "timed", "late")).converged[0]
 	expectEqual(t, "writes before convergence", first.Writes, 2)
 	expectEqual(t, "minutes until convergence", first.DelayMs/60000, 35)
 }
 
 func TestAHeartbeatConverges(t *testing.T) {
 	c := given(t)
-	s := finished(t, c.run(t, c.start, nil, "timed", "heartbeat"))
+	s := finished(t, c.run(t, nil, "timed", "heartbeat"))
 	for _, point := range s.converged {
 		if len(point.Periodic) != 1 || !slices.Equal(point.Periodic[0].Paths, []string{"data.value"}) {
 			t.Errorf("periodic writes after step %d: got %v, want one of data.value", point.Step, point.Periodic)
@@ -160,7 +160,7 @@ func TestAHeartbeatConverges(t *testing.T) {
 func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
 	c := given(t)
 	for _, c.hasWorkLeft = range []bool{true, false} {
-		first := finished(t, c.run(t, c.start, nil, "timed", "counts")).converged[0]
+		first := finished(t, c.run(t, nil, "timed", "counts")).converged[0]
 		if hasReachedLimit := first.Writes == countsMax; hasReachedLimit != c.hasWorkLeft {
 			t.Errorf("the counter has reached %d: got %t, want %t like the answer: %v",
 				countsMax, hasReachedLimit, c.hasWorkLeft, first)
@@ -170,12 +170,12 @@ func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
 
 func TestOnlyACrashLoopEndsARun(t *testing.T) {
 	c := given(t)
-	s := finished(t, c.run(t, c.start, nil, "timed", "exits-once"))
+	s := finished(t, c.run(t, nil, "timed", "exits-once"))
 	expectEqual(t, "restarts after one exit", s.ended.Restarts, 1)
 	expectAtLeast(t, "time of the write after the restart in ms", s.writes[1].Ms, 10000)
 	expectAtMost(t, "ms until convergence", s.converged[0].DelayMs, 5000)
 
-	loop := c.run(t, c.start, nil, "bash", "-c", hello+"exit 3")
+	loop := c.run(t, nil, "bash", "-c", hello+"exit 3")
 	expectReason(t, loop, protocol.Ended_EXITED)
 	expectEqual(t, "exit code of a crash loop", loop.ended.GetCode(), 3)
 	expectEqual(t, "restarts of a crash loop", loop.ended.GetRestarts(), 4)
@@ -183,26 +183,26 @@ func TestOnlyACrashLoopEndsARun(t *testing.T) {
 
 func TestTerminationHasAGracePeriod(t *testing.T) {
 	c := given(t)
-	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE
+	fault := parseFaults(t, `action: "shutdown" trigger {moment: AFTER_WRITE
 		write {verb: "apply" kind: "ConfigMap" namespace: "*" name: "a" occurrence: 1}}`)
-	s := c.run(t, c.start, fault, "timed", "lingers")
-	expectReason(t, s, protocol.Ended_TERMINATED)
-	if len(s.writes) != 2 {
-		t.Errorf("writes: got %v, want 2", s.writes)
-	}
+	s := c.run(t, fault, "timed", "lingers")
+	restart := finished(t, s).ended.Starts[1]
+	expectEqual(t, "writes before the restart", restart.Position.Writes, 2)
+	expectEqual(t, "seconds until the restart", restart.Ms/1000, 30)
 }
 
 func TestAProcessThatNeverBlocksIsKilledAfterSIGTERM(t *testing.T) {
 	c, s := given(t), &transcript{}
 	const script = `trap 'while :; do : >/dev/null; done' TERM; exec 3<>/dev/tcp/127.0.0.1/16443
 printf 'DELETE /api/v1/namespaces/default/configmaps/task HTTP/1.0\r\n\r\n' >&3; sleep infinity & wait`
-	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE
+	fault := parseFaults(t, `action: "shutdown" trigger {moment: AFTER_WRITE
 		write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}}`)
 	c.send(t, &protocol.RunRequest{
-		Snapshot: c.start, Command: []string{"bash", "-c", script}, Fault: fault, TimeoutMs: 3000,
+		Command: []string{"bash", "-c", script}, Faults: fault, TimeoutMs: 3000,
 	})
 	c.receive(t, s, "ended")
-	expectReason(t, s, protocol.Ended_TERMINATED)
+	expectEqual(t, "starts", len(finished(t, s).ended.Starts), 2)
+	expect(t, "writes", writes(s), []string{"delete ConfigMap 200", "delete ConfigMap 404"})
 }
 
 func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
@@ -214,7 +214,7 @@ func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
 		DependencyRestore: new("cat > " + dependency),
 		PodStub:           new("echo ran >> " + dependency),
 	}})
-	s := finished(t, c.run(t, c.start, nil, "timed", "job"))
+	s := finished(t, c.run(t, nil, "timed", "job"))
 	if delay := s.converged[0].DelayMs; delay < 99000 || delay > 105000 {
 		t.Errorf("time until the Job expires: got %d ms, want 99000 to 105000", delay)
 	}
@@ -229,33 +229,40 @@ func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
 
 func TestTheClusterWaitsForANewLeader(t *testing.T) {
 	c := given(t)
-	locked := finished(t, c.run(t, c.start, nil, "electing")).writes[1]
-	busy := c.run(t, locked.Snapshot, nil, "hurry").writes[0]
+	const script = `pod='{"metadata": {"name": "a"}, "spec": {"containers": [{"name": "a", "image": "b"}]}}'
+		BE_CONTROLLER=electing "$0" & sleep 5
+		curl -s -o /dev/null --json "$pod" 127.0.0.1:16443/api/v1/namespaces/default/pods; wait`
+	run := func(faults ...string) *transcript {
+		return finished(t, c.run(t, parseFaults(t, faults...), "sh", "-c", script, os.Args[0]))
+	}
+	first := run()
+	locked, busy := first.writes[1], first.writes[4]
 	expectEqual(t, "Election of the write of the lock", locked.Election, true)
 	expectEqual(t, "ClusterPending after the lock", locked.ClusterPending, false)
 	expectEqual(t, "ClusterPending after a new Pod", busy.ClusterPending, true)
 	expectEqual(t, "locks in the snapshot", len(c.load(t, busy.Snapshot).Locks), 1)
-	if t.Failed() {
-		return
-	}
 
-	s := finished(t, c.run(t, busy.Snapshot, nil, "electing"))
-	expectEqual(t, "Election of the second write", s.writes[1].Election, true)
-	expectAtLeast(t, "time of the election in ms", s.writes[1].Ms, 15000)
-	expectEqual(t, "kind of the write after the election", s.writes[2].Kind, "Secret")
+	s := run(crashAfter(busy))
+	later := s.writes[5:]
+	elected := slices.IndexFunc(later, (*protocol.WriteRecord).GetElection)
+	scheduled := slices.IndexFunc(later, func(w *protocol.WriteRecord) bool { return w.By == protocol.WriteRecord_CLUSTER })
+	if elected < 0 || scheduled < elected {
+		t.Fatalf("writes after the crash: got %v, want the election before the cluster's", later)
+	}
+	expectAtLeast(t, "time from the crash to the election in ms", later[elected].Ms-busy.Ms, 15000)
 	expectAtMost(t, "ms until convergence", s.converged[0].DelayMs, 10000)
 	expectEqual(t, "duration of the lease in ms", s.converged[0].LeaseMs, 15000)
 
-	s = finished(t, c.run(t, busy.Snapshot, parseFault(t, "action: 'downtime' seconds: 600"), "follow"))
-	expectEqual(t, "first writer during downtime", s.writes[0].By, protocol.WriteRecord_CLUSTER)
+	s = run(crashAfter(busy), "action: 'downtime' seconds: 600"+atRestart)
+	expectEqual(t, "first writer during downtime", s.writes[5].By, protocol.WriteRecord_CLUSTER)
 	expectAtLeast(t, "time of the last write before convergence in ms", s.writes[s.converged[0].Writes-1].Ms, 600000)
 }
 
 func TestJumpsDoNotDeposeALeader(t *testing.T) {
-	c, second := given(t), parseFault(t, "action: 'second-process'")
+	c, second := given(t), parseFaults(t, "action: 'second-process'")
 	for want, s := range map[int]*transcript{
-		4: c.run(t, c.start, second, "electing"),
-		0: c.run(t, c.start, nil, "timed", "strict-leader"),
+		4: c.run(t, second, "electing"),
+		0: c.run(t, nil, "timed", "strict-leader"),
 	} {
 		const steps, elections = 3, 1
 		expectEqual(t, "restarts", finished(t, s).ended.Restarts, 0)
@@ -263,14 +270,14 @@ func TestJumpsDoNotDeposeALeader(t *testing.T) {
 			t.Errorf("writes: got %d, want %d: %v", len(s.writes), want+steps+elections, s.writes)
 		}
 	}
-	expectFired(t, "a second process without leader election", c.run(t, c.start, second, "follow"), false)
+	expectFired(t, "a second process without leader election", c.run(t, second, "follow"), false)
 }
 
 func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
 	c := given(t)
-	fault := parseFault(t, `action: 'early-step' steps: 2
-		trigger {moment: AFTER_CONVERGENCE during: 'disconnected-watch'}`)
-	s := finished(t, c.run(t, c.start, fault, "follow"))
+	fault := parseFaults(t, "action: 'disconnected-watch' trigger {moment: AFTER_CONVERGENCE}",
+		"action: 'early-step' steps: 2 trigger {moment: WHILE_HELD_UP}")
+	s := finished(t, c.run(t, fault, "follow"))
 	expectFired(t, "the missed steps", s, true)
 	if len(s.converged) != 2 || s.converged[1].Step != 2 {
 		t.Errorf("convergence points: got %v, want two, the second after step 2", s.converged)
@@ -286,16 +293,16 @@ func TestRecreationWaitsForFinalizers(t *testing.T) {
 			{Action: &protocol.Step_Apply{Apply: file}},
 		},
 	}})
-	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
+	stuck := c.run(t, nil, "timed", "never-finalizes")
 	if len(stuck.converged) != 2 {
 		t.Fatalf("convergence points: got %v, want 2\nend: %v\nfailure: %v", stuck.converged, stuck.ended, stuck.failed)
 	}
 	blocked := stuck.ended.GetObservations().GetBlockedStep()
 	expectContains(t, "error of the blocked step", blocked.GetError(), "still terminating")
 
-	fault := parseFault(t, "action: 'early-step' steps: 2")
-	s := finished(t, c.run(t, stuck.converged[0].Snapshot, fault, "timed", "finalizes"))
+	fault := parseFaults(t, idleCrash, "action: 'early-step' steps: 2"+atRestart)
+	s := finished(t, c.run(t, fault, "timed", "finalizes"))
 	expectFired(t, "the early steps", s, true)
-	expectEqual(t, "convergence points with early steps", len(s.converged), 1)
+	expectEqual(t, "convergence points with early steps", len(s.converged), 2)
 	expectEqual(t, "code of the recreation", s.writes[len(s.writes)-2].Code, 201)
 }

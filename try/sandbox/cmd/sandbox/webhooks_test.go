@@ -207,10 +207,10 @@ func TestWebhooksAndRBAC(t *testing.T) {
 	}
 	expectEqual(t, "stored version", find(objects, "/plan").GetAPIVersion(), "example.dev/v2")
 	expectNoObject(t, objects, "/webhook-token") // set-up must not hide a write that the webhooks do not need
-	s := c.run(t, c.start, nil, "follow")
+	s := c.run(t, nil, "follow")
 	// The controller retries the denied update indefinitely.
 	expect(t, "writes", writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
-	expect(t, "writes", writes(c.run(t, s.writes[0].Snapshot, nil, "follow"))[:2],
+	expect(t, "writes", writes(c.run(t, parseFaults(t, crashAfter(s.writes[0])), "follow"))[1:3],
 		[]string{"create Secret 409", "update ConfigMap 403"})
 }
 
@@ -248,7 +248,7 @@ func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
 	expectEqual(t, "the webhook's label on the task", find(objects, "/task").GetLabels()["hooked"], "yes")
 	expectNoObject(t, objects, "/made")
 	// The certificate is part of the initial snapshot, and the reconcile is not.
-	expect(t, "writes", writes(c.run(t, c.start, nil, "issuing")),
+	expect(t, "writes", writes(c.run(t, nil, "issuing")),
 		[]string{"patch MutatingWebhookConfiguration 200", "create Secret 201", "update ConfigMap 200"})
 	expectNoFile(t, filepath.Dir(ownCertificateDir))
 }

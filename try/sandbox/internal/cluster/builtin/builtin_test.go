@@ -94,6 +94,8 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 		SetBlockedWrites: func(writes []*protocol.BlockedWrite) { f.blocked = writes },
 		Fail:             func(err error) { t.Error(err) },
 		IsOver:           func() bool { return len(f.requests) > 100 },
+		IsHeld:           func() bool { return len(f.requests) > 100 },
+		AfterWrite:       func(*protocol.WriteRecord) {},
 	})
 	return f
 }

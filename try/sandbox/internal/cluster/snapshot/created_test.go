@@ -29,10 +29,9 @@ func testCreated(c cluster, start string) {
 	c.call(200, "DELETE", configMaps+"/a", "")
 	c.call(201, "POST", configMaps, named)
 	expect("a=last", "a=")
-	saved := c.save()
+	if saved := c.load(c.save()).Created; len(saved) != 2 || saved[0].Digest == "" || saved[1].Digest != "" {
+		c.Errorf("saved creations: got %v, want a deleted and an existing one", saved)
+	}
 	c.restore(start)
 	expect()
-	c.restore(saved)
-	c.call(200, "PATCH", configMaps+"/a", `{"data": {"k": "new"}}`)
-	expect("a=last", "a=new")
 }

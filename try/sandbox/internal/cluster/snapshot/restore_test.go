@@ -124,15 +124,13 @@ func (c cluster) watch(query string) func(types ...string) {
 
 func testHistory(c cluster, start string) {
 	c.call(201, "POST", configMaps, named)
-	older := c.save()
+	version := fmt.Sprint("resourceVersion=", c.load(c.save()).Version)
+	want := c.call(200, "GET", configMaps, "")
 	c.call(200, "DELETE", configMaps+"/a", "")
 	c.call(201, "POST", configMaps, named)
 	c.call(200, "PATCH", configMaps+"/a", `{"data": {"k": "v"}}`)
-	newer, version := c.save(), fmt.Sprint("resourceVersion=", c.load(older).Version)
+	newer := c.save()
 
-	c.restore(older)
-	want := c.call(200, "GET", configMaps, "")
-	c.check(c.Advance(c.load(newer)))
 	got := c.call(200, "GET", configMaps+"?resourceVersionMatch=Exact&"+version, "")
 	if !reflect.DeepEqual(got, want) {
 		c.Errorf("list at the older version:\n got %v\nwant %v", got, want)

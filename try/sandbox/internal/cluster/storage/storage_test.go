@@ -81,7 +81,7 @@ func TestWatchFromBeforeAReset(t *testing.T) {
 	all := c.Watch(t.Context(), "/", clientv3.WithPrefix(), clientv3.WithRev(6))
 	outdated := c.Watch(t.Context(), "/a", clientv3.WithRev(5))
 	current := c.Watch(t.Context(), "/a", clientv3.WithRev(6))
-	s.Advance(nil, 11)
+	s.Write("/a", nil)
 	if got := next(t, all).CompactRevision; got != 10 {
 		t.Errorf("CompactRevision for the watch of all keys: got %d, want 10", got)
 	}

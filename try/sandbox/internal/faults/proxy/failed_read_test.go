@@ -11,7 +11,7 @@ func TestReadFailsWithTheFaultsCode(t *testing.T) {
 	f := newFixture(t)
 	f.create("a")
 	read := func(code int32) (get, list error) {
-		f.begin(nil, func(s *Session) { s.FailReads("/ConfigMap", code) })
+		f.begin(func(s *Session) { s.FailReads("/ConfigMap", code, f.fire) })
 		_, get = f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
 		_, list = f.proxied.List(t.Context(), metav1.ListOptions{})
 		return get, list
@@ -26,7 +26,7 @@ func TestReadFailsWithTheFaultsCode(t *testing.T) {
 
 func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 	f := newFixture(t)
-	f.begin(nil, func(s *Session) { s.FailReads("/ConfigMap", 504) })
+	f.begin(func(s *Session) { s.FailReads("/ConfigMap", 504, f.fire) })
 	get := func() error {
 		_, err := f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
 		return err

@@ -28,7 +28,7 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 		if version := f.create("a", "example.dev/hold").ResourceVersion; options.ResourceVersion != "" {
 			options.ResourceVersion = version
 		}
-		f.begin(nil, nil)
+		f.begin(nil)
 		real, own := must(f.direct.Watch(t.Context(), options)), must(f.proxied.Watch(t.Context(), options))
 		patch := func(metadata string) {
 			body := fmt.Appendf(nil, `{"metadata": {%s}}`, metadata)
@@ -56,7 +56,7 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 
 func TestRenewalsAreStoredAndConflict(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
-	f.begin(nil, nil)
+	f.begin(nil)
 	own := f.client.CoordinationV1().Leases(f.namespace)
 	real := kubernetes.NewForConfigOrDie(server.Config).CoordinationV1().Leases(f.namespace)
 	lease := must(own.Create(ctx, &coordinationv1.Lease{
@@ -82,7 +82,7 @@ func TestRenewalsAreStoredAndConflict(t *testing.T) {
 
 func TestDerivedAllocationsAreStillExclusive(t *testing.T) {
 	f := newFixture(t)
-	f.begin(nil, nil)
+	f.begin(nil)
 	create := func(name, address string, port int32) (*corev1.Service, error) {
 		return f.client.CoreV1().Services(f.namespace).Create(t.Context(), &corev1.Service{
 			ObjectMeta: metav1.ObjectMeta{Name: name},
@@ -131,7 +131,7 @@ func TestEventsAreStoredWhenThatMatters(t *testing.T) {
 			return apierrors.IsAlreadyExists(err)
 		},
 	} {
-		f.begin(nil, nil)
+		f.begin(nil)
 		before := server.Storage.Revision()
 		must(create(metav1.ObjectMeta{Name: name}))
 		if got := server.Storage.Revision(); got != before {

@@ -80,17 +80,18 @@ func streamingList() metav1.ListOptions {
 
 // fixture is a run with its own namespace.
 type fixture struct {
-	Stubs     // the methods that these tests do not reach
-	t         *testing.T
-	namespace string
-	session   *Session
-	direct    typed.ConfigMapInterface
-	proxied   typed.ConfigMapInterface
-	client    *kubernetes.Clientset // through the proxy
-	isStandby bool
-	revision  int64
-	faulted   int
-	lastCode  int32 // of the last recorded write
+	Stubs       // the methods that these tests do not reach
+	t           *testing.T
+	namespace   string
+	session     *Session
+	direct      typed.ConfigMapInterface
+	proxied     typed.ConfigMapInterface
+	client      *kubernetes.Clientset // through the proxy
+	isStandby   bool
+	revision    int64
+	hasFired    bool
+	wouldChange bool  // the prediction for the last write
+	lastCode    int32 // of the last recorded write
 }
 
 func (f *fixture) Step() int32                    { return 0 }
@@ -110,9 +111,6 @@ func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 
 func (f *fixture) Record(w *protocol.WriteRecord) {
 	f.lastCode = w.Code
-	if w.Faulted {
-		f.faulted++
-	}
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -129,11 +127,11 @@ func newFixture(t *testing.T) *fixture {
 	}
 }
 
-// begin starts a session, and lets arm begin a fault in it. Both arguments may be nil.
-func (f *fixture) begin(trigger *protocol.Trigger, arm func(*Session)) {
+// begin starts a session, and lets arm begin a fault in it. arm may be nil.
+func (f *fixture) begin(arm func(*Session)) {
 	f.session = inTurn(func() *Session {
 		shared.Session = shared.NewSession(Config{
-			Host: f, Stubs: f, Interceptor: f, Trigger: trigger, MaxHold: time.Hour,
+			Host: f, Stubs: f, Interceptor: f, MaxHold: time.Hour,
 		})
 		if arm != nil {
 			arm(shared.Session)
@@ -142,16 +140,13 @@ func (f *fixture) begin(trigger *protocol.Trigger, arm func(*Session)) {
 	})
 }
 
-// BeforeWrite and AfterWrite fail the target.
-func (f *fixture) BeforeWrite(w *Write) { f.AfterWrite(w) }
+func (f *fixture) BeforeWrite(w *Write)     { f.wouldChange = w.WouldChange() }
+func (f *fixture) LosesRequest(*Write) bool { return false }
+func (f *fixture) BeforeRecord(*Write)      {}
+func (f *fixture) AfterWrite(*Write)        {}
 
-func (f *fixture) AfterWrite(w *Write) {
-	if w.IsTarget {
-		w.Error, f.session.fired = Timeout(), true
-	}
-}
-
-func (f *fixture) fired() bool { return inTurn(f.session.Fired) }
+func (f *fixture) fire()       { f.hasFired = true }
+func (f *fixture) fired() bool { return inTurn(func() bool { return f.hasFired }) }
 
 func (f *fixture) create(name string, finalizers ...string) *corev1.ConfigMap {
 	o := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, Finalizers: finalizers}}

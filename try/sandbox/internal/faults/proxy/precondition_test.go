@@ -14,7 +14,7 @@ func TestOnlyAFailedTestOfAJSONPatchIsRecordedAsAConflict(t *testing.T) {
 	f := newFixture(t)
 	settings := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "settings"}, Data: map[string]string{"a": "1"}}
 	must(f.direct.Create(t.Context(), settings, metav1.CreateOptions{}))
-	f.begin(nil, nil)
+	f.begin(nil)
 	for _, c := range []struct {
 		patch string
 		want  int32

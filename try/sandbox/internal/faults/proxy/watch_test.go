@@ -43,7 +43,7 @@ func expectEvents(t *testing.T, w events.Interface, want ...string) {
 func staleFixture(t *testing.T, kind string) *fixture {
 	f := newFixture(t)
 	f.create("old")
-	f.begin(nil, func(s *Session) { s.ServeStale(kind, server.Storage.Revision()) })
+	f.begin(func(s *Session) { s.ServeStale(kind, server.Storage.Revision(), f.fire) })
 	f.create("new")
 	return f
 }
@@ -119,7 +119,7 @@ func TestInitialEventsAreStaleOnlyAtAnyVersion(t *testing.T) {
 
 func TestADelayIsBounded(t *testing.T) {
 	f := newFixture(t)
-	f.begin(nil, func(s *Session) { s.DelayWatch("/ConfigMap", 500*time.Second) })
+	f.begin(func(s *Session) { s.DelayWatch("/ConfigMap", 500*time.Second, f.fire) })
 	w := must(f.proxied.Watch(t.Context(), metav1.ListOptions{}))
 	if f.advance(time.Hour, false); f.fired() {
 		t.Fatal("fired without an event: got true, want false")
@@ -137,9 +137,9 @@ func TestADisconnectedWatchMustListAgain(t *testing.T) {
 	for _, kind := range []string{"/ConfigMap", "/Secret"} {
 		f := newFixture(t)
 		from := metav1.ListOptions{ResourceVersion: f.create("a").ResourceVersion}
-		f.begin(nil, nil)
+		f.begin(nil)
 		w := must(f.proxied.Watch(t.Context(), from))
-		inTurn(func() any { f.session.Disconnect(kind); return nil })
+		inTurn(func() any { f.session.Disconnect(kind, f.fire); return nil })
 		f.do("create b")
 		f.advance(0, true)
 		if got, want := f.fired(), kind == "/ConfigMap"; got != want {

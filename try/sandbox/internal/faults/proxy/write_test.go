@@ -6,11 +6,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // do performs a write given as "VERB NAME [VALUE [RESOURCE_VERSION]]".
@@ -45,61 +42,28 @@ data: {v: %q}`, o.Name, words[2])
 	return err
 }
 
-func TestFaultsHitTheSecondChangingWrite(t *testing.T) {
-	moments := []protocol.Trigger_Moment{protocol.Trigger_BEFORE_WRITE, protocol.Trigger_AFTER_WRITE}
-	for _, test := range []struct{ verb, name, before, target string }{
-		{
-			verb: "create", name: "a*",
-			before: "create a, create b, create ab, create ab",
-			target: "generate a-",
-		},
-		{
-			verb: "update", name: "a",
-			before: "update a x, update a x, update a y 1, update held y",
-			target: "update a y",
-		},
-		{
-			verb: "apply", name: "new",
-			before: "apply new x, apply new x",
-			target: "apply new y",
-		},
-		{
-			verb: "delete", name: "*",
-			before: "delete held, delete held, delete missing",
-			target: "delete a",
-		},
-		{
-			verb: "delete", name: "*",
-			before: "clear held, clear held, clear missing",
-			target: "clear a",
-		},
+func TestADryRunPredictsWhetherAWriteChangesAnything(t *testing.T) {
+	for writes, want := range map[string]string{
+		"create a, create b, create b, generate a-":          "-+-+",
+		"update a x, update a x, update a y 1, update a y":   "+--+",
+		"apply new x, apply new x, apply new y":              "+-+",
+		"delete held, delete held, delete missing, delete a": "+--+",
+		"clear held, clear held, clear missing, clear a":     "+--+",
 	} {
-		for _, moment := range moments {
-			t.Run(fmt.Sprint(moment, " ", test.target), func(t *testing.T) {
-				f := newFixture(t)
-				f.create("a")
-				f.create("held", "example.dev/hold")
-				f.begin(&protocol.Trigger{Moment: moment, Write: &protocol.WriteTarget{
-					Verb: test.verb, Kind: "ConfigMap", Namespace: "test-*", Name: test.name,
-					Occurrence: 2,
-				}}, nil)
-				for write := range strings.SplitSeq(test.before, ",") {
-					if f.do(write); f.fired() {
-						t.Fatalf("the fault fired at %q, want it at %q", write, test.target)
-					}
-				}
-				before := server.Storage.Revision()
-				if err := f.do(test.target); !f.fired() || !apierrors.IsTimeout(err) {
-					t.Fatalf("target: got fired %v and error %v, want true and Timeout", f.fired(), err)
-				}
-				isStored := server.Storage.Revision() > before
-				if want := moment == protocol.Trigger_AFTER_WRITE; isStored != want {
-					t.Errorf("target is stored: got %v, want %v", isStored, want)
-				}
-				if f.do(test.target); f.faulted != 1 {
-					t.Errorf("faulted writes after a retry: got %d, want 1", f.faulted)
-				}
-			})
+		f := newFixture(t)
+		f.create("a")
+		f.create("held", "example.dev/hold")
+		f.begin(nil)
+		signs := map[bool]string{true: "+", false: "-"}
+		var predicted, observed string
+		for write := range strings.SplitSeq(writes, ",") {
+			before := server.Storage.Revision()
+			f.do(write)
+			predicted += signs[inTurn(func() bool { return f.wouldChange })]
+			observed += signs[server.Storage.Revision() > before]
+		}
+		if predicted != want || observed != want {
+			t.Errorf("changes by %s: got %s predicted and %s observed, want %s", writes, predicted, observed, want)
 		}
 	}
 }

@@ -1,9 +1,6 @@
 package kubelet
 
 import (
-	"bytes"
-	"errors"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,37 +13,36 @@ import (
 )
 
 // emptyScratch returns one volume, and the path of its directory.
-func emptyScratch(t *testing.T, store Store) (*scratch, string) {
-	s := &scratch{store: store, root: t.TempDir(), volumes: []string{"v", "unmounted"}, prepared: listing{}, noted: listing{}, large: map[string]largeFile{}}
+func emptyScratch(t *testing.T) (*scratch, string) {
+	s := &scratch{root: t.TempDir(), volumes: []string{"v", "unmounted"}, prepared: listing{}, noted: listing{}, large: map[string]largeFile{}}
 	fake.Check(t, os.Mkdir(s.root+"/v", 0o755))
 	return s, s.root + "/v"
 }
 
-func TestAnEmptyDirIsRestoredWithEachTypeOfFile(t *testing.T) {
-	store := fake.NewStore()
-	first, dir := emptyScratch(t, store)
-	long := bytes.Repeat([]byte("0123456789"), chunkBytes)
-	fake.Check(t, errors.Join(
-		os.Mkdir(dir+"/a", 0o755), os.WriteFile(dir+"/a/long", long, 0o640), os.Chmod(dir+"/a", 0o750),
-		os.WriteFile(dir+"/\xff \"\n", nil, 0o755), os.Symlink("/no where", dir+"/link"),
-		unix.Mknod(dir+"/socket", unix.S_IFSOCK|0o600, 0), unix.Mkfifo(dir+"/pipe", 0o600),
-	))
-	digest, err := first.save()
-	fake.Check(t, err)
-	second, dir := emptyScratch(t, store)
-	fake.Check(t, second.restore(digest))
-	restored, err := second.list()
-	fake.Check(t, err)
-	if len(restored) != 6 || !maps.Equal(restored, first.noted) {
-		t.Errorf("restored files: got %v, want the 6 of %v", restored, first.noted)
-	}
-	if got, _ := os.ReadFile(dir + "/a/long"); !bytes.Equal(got, long) {
-		t.Errorf("the long file: got %d other bytes, want its %d", len(got), len(long))
+func TestEachTypeOfFileChangesTheDigestOfAnEmptyDir(t *testing.T) {
+	s, dir := emptyScratch(t)
+	seen := map[string]bool{"": true}
+	for i, change := range []func() error{
+		func() error { return os.Mkdir(dir+"/a", 0o755) },
+		func() error { return os.Chmod(dir+"/a", 0o750) },
+		func() error { return os.WriteFile(dir+"/\xff \"\n", nil, 0o644) },
+		func() error { return os.WriteFile(dir+"/\xff \"\n", []byte("text"), 0o644) },
+		func() error { return os.Symlink("/no where", dir+"/link") },
+		func() error { return unix.Mknod(dir+"/socket", unix.S_IFSOCK|0o600, 0) },
+		func() error { return unix.Mkfifo(dir+"/pipe", 0o600) },
+	} {
+		fake.Check(t, change())
+		digest, err := s.digest()
+		fake.Check(t, err)
+		if again, _ := s.digest(); seen[digest] || again != digest {
+			t.Errorf("digests after change %d: got %q and %q, want a new one twice", i, digest, again)
+		}
+		seen[digest] = true
 	}
 }
 
 func TestOnlyAContainersFilesCountAsWritten(t *testing.T) {
-	s, dir := emptyScratch(t, fake.NewStore())
+	s, dir := emptyScratch(t)
 	fake.Check(t, s.prepare(func() error { return os.WriteFile(dir+"/default", nil, 0o644) }))
 	large := make([]byte, largeBytes)
 	for _, step := range []struct {
@@ -65,7 +61,7 @@ func TestOnlyAContainersFilesCountAsWritten(t *testing.T) {
 		}
 		got, err := s.changes()
 		fake.Check(t, err)
-		digest, err := s.save()
+		digest, err := s.digest()
 		fake.Check(t, err)
 		if !slices.Equal(got, step.want) || (digest != "") != step.isWritten {
 			t.Errorf("changes and digest: got %q and %q, want %q and a digest: %t", got, digest, step.want, step.isWritten)

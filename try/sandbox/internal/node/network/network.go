@@ -203,8 +203,8 @@ func (n *Network) IsListening(replica int, port int64) (isListening bool) {
 	return isListening
 }
 
-// CloseRelays undoes Connect.
-func (n *Network) CloseRelays() {
+// closeRelays undoes Connect.
+func (n *Network) closeRelays() {
 	for _, listener := range n.relays {
 		listener.Close()
 	}
@@ -213,7 +213,7 @@ func (n *Network) CloseRelays() {
 
 // Reset removes the relays and routes of a run.
 func (n *Network) Reset() {
-	n.CloseRelays()
+	n.closeRelays()
 	if n.Router != nil {
 		n.Router.Reset()
 	}

@@ -139,7 +139,7 @@ func TestAWrongPredictionFailsTheRun(t *testing.T) {
 	for name, next := range map[string]func(*fixture){
 		"before a write to the cluster": func(f *fixture) { f.RecordExternal() },
 		"before a jump":                 func(f *fixture) { f.Poll(false) },
-		"before a crash":                func(f *fixture) { f.check(f.Confirm()) },
+		"before a restart":              func(f *fixture) { f.RecordChange() },
 		"before a request hides it":     func(f *fixture) { f.commit("repair", "a") },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,11 +1,13 @@
 package sandbox
 
 import (
+	"errors"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/faults/actions"
+	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/observe/election"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -32,7 +34,8 @@ type starts struct {
 	next  actions.Restart
 	locks []string // as Ended.locks, of the earlier ones
 
-	busySteps int // of the World since the clock last moved in a grace period
+	// The steps of the World in the grace period, and those of them since the clock last moved.
+	graceSteps, busySteps int
 }
 
 func (all *starts) latest() *protocol.Start { return all.all[len(all.all)-1] }
@@ -87,14 +90,24 @@ func (r *run) limitGracePeriod() {
 	if r.starts.phase != running || !r.replicas.IsTerminating() {
 		return
 	}
-	if r.starts.busySteps++; r.starts.busySteps > busyStepsMax {
+	r.starts.graceSteps++
+	r.starts.busySteps++
+	if r.starts.busySteps > busyStepsMax || r.starts.graceSteps == r.options.hangs[len(r.starts.all)] {
 		r.Crash(actions.Restart{})
 	}
 }
 
+// hasNewHang reports whether the run has timed out in a grace period for the first time. A process that never blocks
+// holds the tracer, so only a repetition can kill it in time.
+func (r *run) hasNewHang() bool {
+	_, isKnown := r.options.hangs[len(r.starts.all)]
+	hasTimedOut := errors.Is(r.sandbox.world.Err(), lockstep.ErrAborted) && r.sandbox.interrupted.Err() == nil
+	return hasTimedOut && !isKnown && r.starts.graceSteps > 0 && r.sandbox.world.Virtual()
+}
+
 // addStart begins the phase starting.
 func (r *run) addStart(isOldVersion bool) {
-	r.starts.phase, r.starts.next, r.starts.busySteps = starting, actions.Restart{}, 0
+	r.starts = starts{all: r.starts.all, locks: r.starts.locks}
 	r.starts.all = append(r.starts.all, &protocol.Start{
 		Position: r.faults.Position(), Snapshot: r.name, OldVersion: isOldVersion, LogLines: r.log.lines,
 		Ms: r.Now().Sub(r.began).Milliseconds(),

@@ -97,8 +97,10 @@ type runOptions struct {
 	snapshot string // to restore
 	// Unless cautiousFrom is 0, no jump overruns a lease from the start with this number on.
 	cautiousFrom int
-	sent         int  // the results that an earlier attempt has reported, and that this one repeats
-	isInstall    bool // the caller starts the controller
+	// hangs has, by the number of a start, the step of its grace period from which an earlier attempt did not return.
+	hangs     map[int]int
+	sent      int  // the results that an earlier attempt has reported, and that this one repeats
+	isInstall bool // the caller starts the controller
 	// onlyWrites is as in proxy.Config.
 	onlyWrites func(resource, namespace, name string) bool
 }
@@ -123,7 +125,7 @@ func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
-	options := runOptions{snapshot: s.start}
+	options := runOptions{snapshot: s.start, hangs: map[int]int{}}
 	if q.RecordAt != "" { // a client's actions cannot be repeated
 		options.cautiousFrom = 1
 	}
@@ -134,6 +136,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 			return err
 		}
 		r.loop()
+		hasHung := r.hasNewHang()
 		r.end()
 		if err := s.checkControlPlane(); err != nil {
 			return err
@@ -144,6 +147,12 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		if r.stubs.WasMispredicted() {
 			return &protocol.Failure{Source: protocol.Failure_MISPREDICTED, Message: stubs.ErrMispredicted.Error()}
 		}
+		options.sent = max(options.sent, r.sent)
+		if hasHung {
+			options.hangs[len(r.starts.all)] = r.starts.graceSteps
+			s.beat()
+			continue
+		}
 		cause := context.Cause(r.ctx)
 		if reason, isEnding := cause.(ending); isEnding {
 			return r.reportEnd(protocol.Ended_Reason(reason))
@@ -151,7 +160,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		if !errors.Is(cause, leadership.ErrLeaseOverrun) {
 			return r.withLog(cause)
 		}
-		options.cautiousFrom, options.sent = 1, r.sent
+		options.cautiousFrom = 1
 		if r.sent > 0 { // before the latest start
 			options.cautiousFrom = len(r.starts.all)
 		}

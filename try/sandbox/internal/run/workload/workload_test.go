@@ -64,6 +64,7 @@ type fixture struct {
 	objects []*unstructured.Unstructured
 	history []string // "STEP OF THE WRITE -> POSITION IN ITS SNAPSHOT"
 	failure error
+	attempt Attempt
 }
 
 func (f *fixture) Observe(w *protocol.WriteRecord) bool {
@@ -114,7 +115,7 @@ func TestStepsBecomeTheRequestsOfKubectl(t *testing.T) {
 		steps {patch {object: "pod/other/p" merge: '{"spec":{},"status":{}}'}}
 		steps {patch {object: "pod/p" merge: '{"status":{}}'}}
 		steps {delete: "namespace/ignored/old"}`, false)
-	f.ApplyEarly(9, func() {})
+	f.ApplyEarly(&f.attempt, 9, func() {})
 	expectLines(t, "requests", f.requests,
 		"PATCH namespaces/shop/configmaps/a", "PATCH namespaces/shop/configmaps/b",
 		"PATCH namespaces/other/pods/p", "PATCH namespaces/other/pods/p/status",
@@ -127,7 +128,7 @@ func TestStepsBecomeTheRequestsOfKubectl(t *testing.T) {
 		t.Errorf("second body: got %s, want it to contain %s", got, want)
 	}
 	expectEqual(t, "steps left", f.Left(), 0)
-	expectEqual(t, "WasEarly", f.WasEarly(), true)
+	expectEqual(t, "WasEarly", f.attempt.WasEarly, true)
 	expectEqual(t, "IsDeletion(3)", f.steps.IsDeletion(3), false)
 	expectEqual(t, "IsDeletion(4)", f.steps.IsDeletion(4), true)
 }
@@ -139,7 +140,7 @@ func TestAStepThatIsUnderWayIsNotAppliedAgain(t *testing.T) {
 	f.config.API = func(method, uri, contentType string, body []byte) (int, []byte, error) {
 		if !hasTriggered {
 			hasTriggered = true
-			f.ApplyMissed(1, func() {})
+			f.ApplyMissed(&f.attempt, 1, func() {})
 		}
 		return f.server.send(method, uri, contentType, body)
 	}
@@ -147,7 +148,7 @@ func TestAStepThatIsUnderWayIsNotAppliedAgain(t *testing.T) {
 	f.ApplyDue()
 	expectLines(t, "requests", f.requests, "PATCH namespaces/shop/configmaps/a", "PATCH namespaces/shop/configmaps/b")
 	expectEqual(t, "steps left", f.Left(), 1)
-	expectEqual(t, "FirstObstacle", f.FirstObstacle(), "the user was already applying it")
+	expectEqual(t, "obstacle of the early step", f.attempt.Obstacle, "the user was already applying it")
 }
 
 func TestAnUnknownKindIsReportedBeforeAnyRun(t *testing.T) {
@@ -174,11 +175,7 @@ func TestAStepContinuesAtTheRequestThatFailed(t *testing.T) {
 	clear(f.codes)
 	expectEqual(t, "ApplyDue afterwards", f.ApplyDue(), true)
 	expectEqual(t, "IsOverdue afterwards", f.IsOverdue(), false)
-	expectEqual(t, "WasEarly", f.WasEarly(), false)
 	expectEqual(t, "obstacle afterwards", f.Obstacle(), "")
-	if got, want := f.FirstObstacle(), "webhook"; !strings.Contains(got, want) {
-		t.Errorf("first obstacle: got %q, want it to contain %q", got, want)
-	}
 	expectLines(t, "history", f.history, "0 -> 0.1", "0 -> 1.0")
 }
 
@@ -199,7 +196,7 @@ func TestARejectedStepIsAnInputErrorOnlyInTheReferenceRun(t *testing.T) {
 func TestOnlyAnEarlyDeletionWaitsForItsObject(t *testing.T) {
 	f := newFixture(t, `steps {delete: "pod/p"}`, false)
 	f.codes["p"] = http.StatusNotFound
-	f.ApplyEarly(1, nil)
+	f.ApplyEarly(&f.attempt, 1, nil)
 	expectEqual(t, "steps left after an early deletion", f.Left(), 1)
 	f.Continue()
 	expectEqual(t, "ApplyDue after a convergence point", f.ApplyDue(), true)
@@ -237,7 +234,7 @@ func TestAnAdvanceDelaysTheNextStep(t *testing.T) {
 	for isReal, wait := range map[bool]time.Duration{false: time.Hour, true: time.Minute} {
 		f := newFixture(t, `steps {advance: "1h"} steps {delete: "pod/p"}`, false)
 		f.clock.IsReal = isReal
-		f.ApplyEarly(2, func() {})
+		f.ApplyEarly(&f.attempt, 2, func() {})
 		f.clock.Elapsed = wait - time.Millisecond
 		f.ApplyDue()
 		expectLines(t, "history just before "+wait.String(), f.history, "saved 1")
@@ -250,7 +247,8 @@ func TestAnAdvanceDelaysTheNextStep(t *testing.T) {
 func TestMissedStepsThatMustWaitFollowTheNextConvergencePoint(t *testing.T) {
 	f := newFixture(t, `steps {advance: "1h"} steps {delete: "pod/p"}`, false)
 	f.Continue()
-	expectEqual(t, "ApplyMissed", f.ApplyMissed(2, func() {}), true)
+	f.ApplyMissed(&f.attempt, 2, func() {})
+	expectEqual(t, "WasEarly of a step that was due", f.attempt.WasEarly, false)
 	f.clock.Elapsed = time.Hour
 	expectEqual(t, "ApplyDue after the advance", f.ApplyDue(), false)
 	expectEqual(t, "steps left", f.Left(), 1)
