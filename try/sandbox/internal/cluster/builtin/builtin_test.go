@@ -166,7 +166,7 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 	if f.Step() {
 		t.Error("Step with a finished Job and no fault: got true, want false")
 	}
-	f.SetFaults(controllers.Faults{PruneJobs: true})
+	f.SetPruning(true)
 	f.PassDowntime(time.Second, advance)
 	if got := len(f.store.Objects()); got != 0 {
 		t.Errorf("Jobs after a downtime with PruneJobs: got %d, want 0", got)
@@ -176,7 +176,7 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 func TestAnActionThatWaitsForAWebhookDoesNotStopTheOthersInADowntime(t *testing.T) {
 	f := newFixture(t, "replicaset", replicaSet(), finishedJob("a", ""))
 	f.code, f.message = http.StatusInternalServerError, "failed calling webhook a"
-	f.SetFaults(controllers.Faults{PruneJobs: true})
+	f.SetPruning(true)
 	f.PassDowntime(time.Minute, func(d time.Duration) { f.clock.Elapsed += d })
 	if want := []string{"delete Job"}; !slices.Equal(f.events, want) {
 		t.Errorf("the writes are %q, want %q", f.events, want)
