@@ -157,7 +157,7 @@ func TestARandomListOfFaultsExtendsTheRunOfItsPrefix(t *testing.T) {
 				t.Fatalf("run with %q: got the end %v and the failure %v, want convergence", longer, next.ended, next.failed)
 			}
 			if next.ended.Injections[len(faults)].Position != nil {
-				expectSamePrefix(t, next, s)
+				c.expectSamePrefix(t, next, s)
 				faults, s, begun = longer, next, begun+1
 			}
 		}

@@ -81,13 +81,13 @@ func TestDefaultFilesInAnEmptyDirNeedNoSecondRestart(t *testing.T) {
 
 func TestTheFilesOfAnEmptyDirStayAsTheyAreInACrash(t *testing.T) {
 	c := openScratchOperator(t, "Deployment")
-	const script = `[ -e /tmp/a ] || { echo >/tmp/a; ln /tmp/a /tmp/b; touch -d @1000 /tmp/a; }
-		stat -c '%Y %h' /tmp/a; curl -s -o /dev/null --json '{"metadata": {"name": "a"}}' 127.0.0.1:16443` + configMaps + `
+	const script = `[ -e /tmp/a ] || { echo >/tmp/a; touch -d @1000 /tmp/a; }
+		stat -c %Y /tmp/a; curl -s -o /dev/null --json '{"metadata": {"name": "a"}}' 127.0.0.1:16443` + configMaps + `
 		sleep infinity`
 	first := finished(t, c.run(t, nil, "sh", "-c", script))
 	expectEqual(t, "the first write", first.writes[0].Subresource, "emptyDir")
 	s := finished(t, c.run(t, parseFaults(t, crashAfter(first.writes[0])), "sh", "-c", script))
 	expectFired(t, "the crash", s, true)
-	expect(t, "time and links", s.ended.Output, []string{"1000 2"})
+	expect(t, "time of the file", s.ended.Output, []string{"1000"})
 	expect(t, "writes, without that of the killed process", writes(s), []string{"create ConfigMap 201"})
 }

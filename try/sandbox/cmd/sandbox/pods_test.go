@@ -334,7 +334,7 @@ func TestContainersFromImages(t *testing.T) {
 		restored := c.script(t, parseFaults(t, crashAfter(sent[0])), asksTwice)
 		expectFired(t, "the crash", restored, true)
 		expect(t, "output", restored.ended.Output, []string{"db", "db"})
-		expectSamePrefix(t, restored, s)
+		c.expectSamePrefix(t, restored, s)
 		expectEqual(t, "the state is hidden", c.load(t, sent[0].Snapshot).HiddenState != "", true)
 		status := c.podAtEnd(t, restored, "db").Status.ContainerStatuses[0]
 		expectEqual(t, "restarts of the Pod", status.RestartCount, 0)

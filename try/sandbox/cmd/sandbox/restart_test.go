@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -58,22 +59,29 @@ func (c *client) log(t *testing.T, s *transcript) string {
 }
 
 // expectSamePrefix checks a run against that without its last fault, up to that fault's trigger.
-func expectSamePrefix(t *testing.T, s, without *transcript) {
+func (c *client) expectSamePrefix(t *testing.T, s, without *transcript) {
 	t.Helper()
 	position := s.ended.Injections[len(s.ended.Injections)-1].Position
+	visible := func(id string) string { // the API server's own records have random UIDs
+		saved := c.load(t, id)
+		saved.Hidden = ""
+		text, _ := proto.MarshalOptions{Deterministic: true}.Marshal(saved)
+		return fmt.Sprintf("%.8x", sha256.Sum256(text))
+	}
 	comparable := func(w *protocol.WriteRecord) proto.Message {
 		w = proto.CloneOf(w)
-		w.Faulted, w.Periodic = false, false
+		w.Faulted, w.Periodic, w.Snapshot = false, false, visible(w.Snapshot)
 		return w
 	}
 	for i := range position.GetWrites() {
-		if int(i) >= len(without.writes) || !proto.Equal(comparable(s.writes[i]), comparable(without.writes[i])) {
-			t.Fatalf("write %d: got %v, want that of %v", i, s.writes[i], without.writes)
+		if got, want := comparable(s.writes[i]), comparable(without.writes[i]); !proto.Equal(got, want) {
+			t.Fatalf("write %d:\n got %v\nwant %v", i, got, want)
 		}
 	}
 	for i := range position.GetConverged() {
-		if !proto.Equal(s.converged[i], without.converged[i]) {
-			t.Fatalf("convergence point %d: got %v, want %v", i, s.converged[i], without.converged[i])
+		got, want := proto.CloneOf(s.converged[i]), proto.CloneOf(without.converged[i])
+		if got.Snapshot, want.Snapshot = visible(got.Snapshot), visible(want.Snapshot); !proto.Equal(got, want) {
+			t.Fatalf("convergence point %d:\n got %v\nwant %v", i, got, want)
 		}
 	}
 }
@@ -90,7 +98,7 @@ func TestACrashFollowsAWriteOfAnyWriter(t *testing.T) {
 		w := firstWrite(t, first, by, text)
 		s := finished(t, c.script(t, parseFaults(t, crashAfter(w)), script))
 		expectFired(t, "the crash after "+text, s, true)
-		expectSamePrefix(t, s, first)
+		c.expectSamePrefix(t, s, first)
 		at, restart := uint32(slices.Index(first.writes, w)+1), s.ended.Starts[1]
 		expectEqual(t, "writes before the trigger", s.ended.Injections[0].Position.Writes, at)
 		expectEqual(t, "writes before the restart", restart.Position.Writes, at)
