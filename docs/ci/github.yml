@@ -1,5 +1,5 @@
 # Crash-tests the controller of this repository with its regressions and 60 runs in each pull
-# request, and with all runs each night.
+# request, and with all runs and random walks each night.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install.kustomize`, the job also needs kustomize on PATH.
@@ -18,7 +18,7 @@ permissions:
 jobs:
   crash-test:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'pull_request' && 60 || 180 }}
+    timeout-minutes: ${{ github.event_name == 'pull_request' && 60 || 240 }}
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7  # Caches Go build outputs.
@@ -28,6 +28,10 @@ jobs:
       - run: >
           stopgap try ${{ github.event_name == 'pull_request' && '--max-runs 60' || '' }}
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
+          --summary "$GITHUB_STEP_SUMMARY"
+      - if: ${{ !cancelled() && github.event_name == 'schedule' }}
+        run: >
+          stopgap try --swarm 1000 --seed "$GITHUB_RUN_NUMBER" --time-budget 45m
           --summary "$GITHUB_STEP_SUMMARY"
       # A private repository accepts SARIF only with GitHub Code Security. If you have that, delete
       # the second condition. The job's annotations and its summary need no upload.

@@ -1,5 +1,5 @@
 # Crash-tests the controller of this repository with its regressions and 60 runs in each merge
-# request, and with all runs each night. Add a nightly pipeline schedule to the project for that.
+# request, and with all runs and random walks each night. Add a nightly pipeline schedule for that.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install.kustomize`, the job also needs kustomize on PATH.
@@ -7,7 +7,7 @@
 # Stopgap, and later jobs take it from the cache.
 crash-test:
   image: golang:1.27-bookworm
-  timeout: 3 hours
+  timeout: 4 hours
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
@@ -37,6 +37,11 @@ crash-test:
     - >-
       /opt/stopgap/stopgap try $STOPGAP_LIMIT --allow-host-network
       --json crash-test.json --junit crash-test.xml --html crash-test.html
+    - |
+      if [ "$CI_PIPELINE_SOURCE" = schedule ]; then
+        /opt/stopgap/stopgap try --swarm 1000 --seed "$CI_PIPELINE_IID" --time-budget 45m \
+          --allow-host-network
+      fi
   artifacts:
     when: always
     reports:
