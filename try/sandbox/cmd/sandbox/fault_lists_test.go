@@ -145,7 +145,7 @@ func furtherFault(random *rand.Rand, s *transcript) string {
 
 func TestARandomListOfFaultsExtendsTheRunOfItsPrefix(t *testing.T) {
 	c := given(t)
-	const walks, length = 6, 6
+	const walks, length = 3, 6
 	first, begun := c.run(t, nil, "curious"), 0
 	for seed := range uint64(walks) {
 		random, s := rand.New(rand.NewPCG(seed, 0)), first

@@ -1,5 +1,5 @@
 // Command sandbox hosts a Kubernetes control plane and runs one unmodified controller at a time
-// against it. It takes a snapshot after each write, restores snapshots, and injects faults.
+// against it. It takes a snapshot after each write, and injects faults.
 //
 // `stopgap try` drives it over standard input and output; see try/sandbox/sandbox.proto. It is written in
 // Go because it uses Kubernetes' client libraries.

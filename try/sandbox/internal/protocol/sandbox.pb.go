@@ -2470,24 +2470,28 @@ func (x *SkippedInput) GetUnusable() bool {
 // Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that with
 // the verb "upgrade" and the kind "Controller".
 type WriteRecord struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Number       uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
-	By           WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
-	Actor        string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"` // The name of the built-in controller, if any.
-	Verb         string                 `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"`   // create, update, patch, apply, delete, exec, send, run, kill or change.
-	Group        string                 `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
-	Kind         string                 `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
-	Namespace    string                 `protobuf:"bytes,7,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name         string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
-	GenerateName string                 `protobuf:"bytes,9,opt,name=generate_name,json=generateName,proto3" json:"generate_name,omitempty"`
-	Subresource  string                 `protobuf:"bytes,10,opt,name=subresource,proto3" json:"subresource,omitempty"`
-	Code         int32                  `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`      // HTTP status; 0 if the request was lost.
-	Message      string                 `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"` // The API server's error message.
-	Snapshot     string                 `protobuf:"bytes,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Ms           int64                  `protobuf:"varint,14,opt,name=ms,proto3" json:"ms,omitempty"`           // Time since the run started.
-	Step         int32                  `protobuf:"varint,15,opt,name=step,proto3" json:"step,omitempty"`       // Workload steps applied before this write.
-	Changed      bool                   `protobuf:"varint,16,opt,name=changed,proto3" json:"changed,omitempty"` // Whether the write changed the stored state.
-	Faulted      bool                   `protobuf:"varint,17,opt,name=faulted,proto3" json:"faulted,omitempty"` // Whether a fault other than a crash or an upgrade hit this write.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
+	By     WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
+	// The name of the built-in controller, if any. For a Pod's SQL commit, NAMESPACE/POD/CONTAINER, or
+	// NAMESPACE/POD if Campaign.pod_stub has sent it.
+	Actor        string `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	Verb         string `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"` // create, update, patch, apply, delete, exec, send, run, kill or change.
+	Group        string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
+	Kind         string `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace    string `protobuf:"bytes,7,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name         string `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
+	GenerateName string `protobuf:"bytes,9,opt,name=generate_name,json=generateName,proto3" json:"generate_name,omitempty"`
+	Subresource  string `protobuf:"bytes,10,opt,name=subresource,proto3" json:"subresource,omitempty"`
+	Code         int32  `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`      // HTTP status; 0 if the request was lost.
+	Message      string `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"` // The API server's error message.
+	Snapshot     string `protobuf:"bytes,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Ms           int64  `protobuf:"varint,14,opt,name=ms,proto3" json:"ms,omitempty"`           // Time since the run started.
+	Step         int32  `protobuf:"varint,15,opt,name=step,proto3" json:"step,omitempty"`       // Workload steps applied before this write.
+	Changed      bool   `protobuf:"varint,16,opt,name=changed,proto3" json:"changed,omitempty"` // Whether the write changed the stored state.
+	// Whether a fault has made this write, or a fault other than a crash or an upgrade has hit this
+	// write of the controller.
+	Faulted bool `protobuf:"varint,17,opt,name=faulted,proto3" json:"faulted,omitempty"`
 	// Whether the write repeats earlier timer-driven writes, and so does not delay convergence.
 	Periodic bool `protobuf:"varint,18,opt,name=periodic,proto3" json:"periodic,omitempty"`
 	Election bool `protobuf:"varint,19,opt,name=election,proto3" json:"election,omitempty"` // Whether it acquires or releases a leader election lock.

@@ -50,6 +50,7 @@ type Program struct {
 	Directory   string           // its working directory; without Mounts, it may be empty for that of this process
 	Container   *Container       // nil for a program of the host
 	Account     string           // a Pod's user in the API; empty for an administrator
+	IsClient    bool             // it has the Role of a Pod, but belongs to a step or to `verify`
 	Network     *isolate.Network // nil for that of this process
 	Seed        uint64           // of its random numbers
 	Stdin       []byte
@@ -245,7 +246,7 @@ func (w *World) Run(program Program) (output []byte, exitCode int, err error) {
 	if err != nil {
 		return nil, -1, err
 	}
-	w.Aside(func() {
+	w.with(noControllers, func() { // also within SettlePods
 		if !w.Await(commandLimit, p.Exited) {
 			err = errors.New("it did not end within an hour of virtual time")
 		}

@@ -40,7 +40,7 @@ func (k *Kubelet) CheckClient(key string, client *protocol.Client) error {
 }
 
 // RunStep is runClient for a step of the workload. Later clients may need any file that a step leaves in the
-// container of the shell commands, so that container must then survive the controller's crashes.
+// container of the shell commands, so that container then counts for HasHiddenState.
 func (k *Kubelet) RunStep(client *protocol.Client, namespace string) (failure string, err error) {
 	failure, err = k.runClient("client", client, namespace)
 	if err == nil && client.GetImage() == "" {
@@ -64,7 +64,7 @@ func (k *Kubelet) runClient(name string, client *protocol.Client, namespace stri
 	}
 	output := k.prefixed("[" + name + "] ")
 	program := lockstep.Program{
-		Role: lockstep.Pod, Command: []string{"sh", "-c", client.GetCommand()}, Seed: k.Seed(), Stdout: output,
+		Role: lockstep.Pod, IsClient: true, Command: []string{"sh", "-c", client.GetCommand()}, Seed: k.Seed(), Stdout: output,
 		Environment: append(slices.Clone(k.HostEnvironment), "CLIENT_DIR="+shared),
 	}
 	if client.GetImage() != "" {

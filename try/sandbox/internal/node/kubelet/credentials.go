@@ -50,7 +50,7 @@ func serviceVariables(api netip.AddrPort) []string {
 
 func (p *pod) accountName() string { return cmp.Or(p.spec.Spec.ServiceAccountName, "default") }
 
-// token returns the Pod's token for an audience. It is never renewed, and a restored Pod gets the same one.
+// token returns the Pod's token for an audience. It is never renewed, and is the same in each run.
 func (p *pod) token(audience string) string {
 	if token, isIssued := p.tokens[audience]; isIssued {
 		return token

@@ -379,13 +379,34 @@ func (k *Kubelet) RunningPods() (pods []*protocol.RunningPod) {
 	return pods
 }
 
-// KillContainer sends SIGKILL to a container that RunningPods lists.
-func (k *Kubelet) KillContainer(pod, name string) {
-	k.running(pod).container(name).instance.process.Kill()
+// KillContainer sends SIGKILL to a container of any Pod, and reports whether it was running from an image.
+func (k *Kubelet) KillContainer(uid types.UID, name string) bool {
+	p := k.find(uid)
+	if p == nil || name == "" {
+		return false
+	}
+	c := p.container(name)
+	if c == nil || c.image == nil || !c.isRunning() || c.instance.process == nil {
+		return false
+	}
+	c.instance.process.Kill()
+	return true
 }
 
-func (k *Kubelet) running(name string) *pod {
-	return k.pods[slices.IndexFunc(k.pods, func(p *pod) bool { return p.name() == name && p.victims() != nil })]
+// ContainerOf returns NAMESPACE/POD/CONTAINER for a process of a Pod, NAMESPACE/POD for a stub, and otherwise "".
+func (k *Kubelet) ContainerOf(process *lockstep.Process) string {
+	for _, p := range k.pods {
+		for _, c := range p.all() {
+			switch in := c.instance; {
+			case in == nil || in.process != process && !slices.Contains(in.joined, process):
+			case c == p.stub:
+				return p.name()
+			default:
+				return p.name() + "/" + c.spec.Name
+			}
+		}
+	}
+	return ""
 }
 
 // Obstacle explains why a Pod with real containers is not ready, or returns nil.

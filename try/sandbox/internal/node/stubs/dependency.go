@@ -22,6 +22,7 @@ type dependency struct {
 	dumpCommand    string
 	restoreCommand string
 	directory      string // its $STUB_DIR
+	isDumping      bool
 
 	// Since the last start.
 	journal          *journalWatch // nil if it has none
@@ -94,6 +95,8 @@ func (d *dependency) save() (string, error) {
 		return "", nil
 	}
 	d.journal.forget()
+	d.isDumping = true
+	defer func() { d.isDumping = false }()
 	dump, err := d.mustRun(d.dumpCommand, nil)
 	if err != nil {
 		return "", err

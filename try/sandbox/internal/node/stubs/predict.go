@@ -81,11 +81,11 @@ func (r *Run) recordCommit(outcome postgres.Outcome) {
 	result, isKnown := r.config.Known.Results[key]
 	if isKnown && r.config.MaySkipDumps {
 		if hasRested, _ := r.hasRested(); !hasRested {
-			r.recordChangeBy(outcome.Command, func() error { return r.predict(result) })
+			r.recordChangeBy("", outcome.Command, func() error { return r.predict(result) })
 		}
 		return
 	}
-	r.recordChangeBy(outcome.Command, r.save)
+	r.recordChangeBy("", outcome.Command, r.save)
 	if !r.isLearning() {
 		return
 	}

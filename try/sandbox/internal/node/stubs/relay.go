@@ -6,7 +6,7 @@ import (
 )
 
 // RelayDependency copies bytes in both directions until server ends, and closes it. Call it in the task of client.
-// It records each change before the controller gets the response.
+// It records each change before the controller or a Pod gets the response.
 func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 	defer server.Close()
 	connection := s.dependency.traffic.NewConnection()
@@ -36,6 +36,8 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 		if response := server.Take(); len(response) > 0 {
 			if outcome := connection.Response(response); r != nil {
 				r.noteResponse(outcome)
+			} else if s.run != nil && client.Owner.Role == lockstep.Pod && !client.Owner.IsClient {
+				s.run.noteResponseToPod(client.Owner, outcome)
 			}
 			client.Write(response)
 		}
@@ -62,4 +64,18 @@ func (r *Run) noteResponse(outcome postgres.Outcome) {
 		}
 	}
 	r.recordCommit(outcome)
+}
+
+// noteResponseToPod records a Pod's SQL commit. Pods run during a dump, and send many queries, so only a response that
+// follows a write to the journal causes one. Poll finds any other change.
+func (r *Run) noteResponseToPod(p *lockstep.Process, outcome postgres.Outcome) {
+	d := r.stubs.dependency
+	isSQL := outcome.Transaction != ""
+	if !isSQL || !r.stubs.watchesCommits || d.isDumping || r.config.Journal.HasChanges() {
+		return
+	}
+	if d.journal == nil || d.journal.hasWrites() {
+		r.recordChangeBy(r.config.ContainerOf(p), outcome.Command, r.save)
+		r.stubs.world.Wake()
+	}
 }

@@ -1,6 +1,8 @@
 package invariant
 
 import (
+	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,6 +20,7 @@ type Kinds interface {
 type Checks struct {
 	Expectations     []*Invariant
 	StepExpectations map[int][]*Invariant // by the number of preceding steps
+	Conditions       map[int]*Invariant   // the values of Step.when, likewise
 
 	invariants          []*Invariant
 	convergedInvariants []*Invariant
@@ -27,7 +30,7 @@ type Checks struct {
 
 // NewChecks compiles the expressions of a campaign. Its CRDs must be defined. All errors are input errors.
 func NewChecks(campaign *protocol.Campaign, kinds Kinds) (c *Checks, err error) {
-	c = &Checks{StepExpectations: map[int][]*Invariant{}}
+	c = &Checks{StepExpectations: map[int][]*Invariant{}, Conditions: map[int]*Invariant{}}
 	if c.invariants, err = resolve(kinds, "invariant", campaign.GetInvariant()); err != nil {
 		return nil, err
 	}
@@ -46,6 +49,11 @@ func NewChecks(campaign *protocol.Campaign, kinds Kinds) (c *Checks, err error) 
 	}
 	done := 0
 	for _, step := range campaign.GetSteps() {
+		if step.When != nil {
+			if c.Conditions[done], err = conditionOf(step, kinds); err != nil {
+				return nil, protocol.InputErrorf("step %d: %v", done+1, err)
+			}
+		}
 		if step.GetExpect() == "" {
 			done++
 			continue
@@ -60,6 +68,17 @@ func NewChecks(campaign *protocol.Campaign, kinds Kinds) (c *Checks, err error) 
 		return nil, err
 	}
 	return c, nil
+}
+
+func conditionOf(step *protocol.Step, kinds Kinds) (*Invariant, error) {
+	if step.GetExpect() != "" || step.GetRun() != nil {
+		return nil, errors.New("`expect` and `run` need a converged cluster, so they cannot have `when`")
+	}
+	compiled, err := resolve(kinds, "when", []string{step.GetWhen()})
+	if err != nil {
+		return nil, err
+	}
+	return compiled[0], nil
 }
 
 // resolve compiles the values of a key, and replaces the names of their kinds with the canonical ones.
@@ -87,7 +106,7 @@ func (c *Checks) HasWriteChecks() bool { return len(c.invariants) > 0 || len(c.f
 
 // ReadCreated reports whether any expression needs State.Created.
 func (c *Checks) ReadCreated() bool {
-	all := slices.Concat(c.invariants, c.convergedInvariants, c.states, c.focus, c.Expectations)
+	all := slices.Concat(c.invariants, c.convergedInvariants, c.states, c.focus, c.Expectations, slices.Collect(maps.Values(c.Conditions)))
 	for _, ofStep := range c.StepExpectations {
 		all = append(all, ofStep...)
 	}

@@ -185,6 +185,26 @@ func (r *Invariant) Require(s State) *protocol.InvariantResult {
 	return result
 }
 
+// HoldsForAny reports whether the expression holds, with a kind for at least one object. Otherwise it also returns the
+// last evaluation error, if any.
+func (r *Invariant) HoldsForAny(s State) (holds bool, problem string) {
+	variables := s.variables()
+	if r.Kind == "" {
+		return r.holds(variables)
+	}
+	for _, o := range s.Objects {
+		if !r.isAbout(o) {
+			continue
+		}
+		holds, reason := r.holds(s.bind(o, variables))
+		if holds {
+			return true, ""
+		}
+		problem = cmp.Or(reason, problem)
+	}
+	return false, problem
+}
+
 // Selects reports whether the expression holds for an object that the write changed. An evaluation
 // error selects the write, so that a wrong expression cannot reduce coverage.
 func (r *Invariant) Selects(s State) bool {

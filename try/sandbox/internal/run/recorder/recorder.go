@@ -11,7 +11,6 @@ import (
 	"maps"
 	"net/http"
 	"path"
-	"regexp"
 	"strings"
 	"sync/atomic"
 
@@ -109,16 +108,8 @@ func (r *Recorder) handler() http.HandlerFunc {
 
 // serve responds to a request, and reports whether it was a write.
 func (r *Recorder) serve(q *clientRequest) bool {
-	switch {
-	case !q.isWrite():
+	if !q.isWrite() {
 		q.response <- r.read(q)
-		return false
-	case q.isOrphaning():
-		q.response <- &upstream.Response{
-			Code:   http.StatusBadRequest,
-			Header: http.Header{"Content-Type": {"text/plain"}},
-			Body:   []byte("stopgap record cannot save a deletion that orphans dependents"),
-		}
 		return false
 	}
 	q.response <- r.write(q)
@@ -127,13 +118,6 @@ func (r *Recorder) serve(q *clientRequest) bool {
 
 func (q *clientRequest) isWrite() bool {
 	return q.info.IsResourceRequest && q.Method != http.MethodGet && !strings.Contains(q.URI, "dryRun=")
-}
-
-// orphans matches both options of a deletion that orphan its dependents.
-var orphans = regexp.MustCompile(`Orphan|orphanDependents\W+[tT]rue`)
-
-func (q *clientRequest) isOrphaning() bool {
-	return q.Method == http.MethodDelete && orphans.MatchString(q.URI+string(q.Body))
 }
 
 func (r *Recorder) read(q *clientRequest) *upstream.Response {

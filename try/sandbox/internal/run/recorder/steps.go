@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -70,7 +71,7 @@ func (w write) stepFor(name string) *protocol.Step {
 	object := w.kind.String() + "/" + name
 	isDeleted := current == nil || current.GetDeletionTimestamp() != nil
 	if isDeleted && old.GetDeletionTimestamp() == nil {
-		return &protocol.Step{Action: &protocol.Step_Delete{Delete: object}}
+		return &protocol.Step{Action: &protocol.Step_Delete{Delete: object}, Propagation: propagationOf(current)}
 	}
 	merge := `{"metadata":{"finalizers":null}}` // the only way for an update to remove an object
 	if current != nil {
@@ -82,6 +83,19 @@ func (w write) stepFor(name string) *protocol.Step {
 	}
 	patch := &protocol.Patch{Object: &object, Source: &protocol.Patch_Merge{Merge: merge}}
 	return &protocol.Step{Action: &protocol.Step_Patch{Patch: patch}}
+}
+
+// propagationOf returns Step.propagation for an object that has just been deleted, and that is nil if it is gone. Its
+// finalizers also show a default, such as that of a Job, whose Pods are orphaned.
+func propagationOf(deleted *unstructured.Unstructured) *string {
+	switch {
+	case deleted == nil:
+	case slices.Contains(deleted.GetFinalizers(), metav1.FinalizerOrphanDependents):
+		return new("orphan")
+	case slices.Contains(deleted.GetFinalizers(), metav1.FinalizerDeleteDependents):
+		return new("foreground")
+	}
+	return nil
 }
 
 // asTemplate returns the invariant.Template that yields a JSON document in any run.

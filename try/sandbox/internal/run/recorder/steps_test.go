@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"stopgap.dev/sandbox/internal/cluster/upstream"
 	"stopgap.dev/sandbox/internal/testing/fake"
 )
 
@@ -99,15 +98,15 @@ func TestACreationKeepsWhatTheClientSentWithExpressionsForUIDs(t *testing.T) {
 	}
 }
 
-func TestBothWaysToOrphanDependentsAreRecognized(t *testing.T) {
-	for options, want := range map[string]bool{
-		`{"propagationPolicy":"Orphan"}`: true,
-		`{"orphanDependents": true}`:     true,
-		`{"orphanDependents": false}`:    false,
-	} {
-		q := clientRequest{Request: &upstream.Request{Method: http.MethodDelete, Body: []byte(options)}}
-		if got := q.isOrphaning(); got != want {
-			t.Errorf("isOrphaning with %s: got %t, want %t", options, got, want)
+func TestADeletionKeepsItsPropagationPolicy(t *testing.T) {
+	for finalizer, want := range map[string]string{"orphan": "orphan", "foregroundDeletion": "foreground", "example.dev/a": ""} {
+		w := write{
+			method: http.MethodDelete,
+			before: secret("", ""),
+			after:  secret(`deletionTimestamp: "2027-01-01T00:00:00Z", finalizers: [`+finalizer+"]", ""),
+		}
+		if got := w.changes()[0].GetStep().GetPropagation(); got != want {
+			t.Errorf("propagation with the finalizer %s: got %q, want %q", finalizer, got, want)
 		}
 	}
 }

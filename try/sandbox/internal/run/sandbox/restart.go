@@ -63,6 +63,22 @@ func (r *run) Terminate(restart actions.Restart) {
 	r.sandbox.world.Wake()
 }
 
+// upgrade implements Step.upgrade. A process that is about to start is already of the new version.
+func (r *run) upgrade() {
+	restart := actions.Restart{ReplacesPod: true, Upgrades: true}
+	switch {
+	case r.starts.phase == starting:
+		r.starts.latest().OldVersion = false
+		if hasOldPod := r.latest[0] != nil; hasOldPod && r.check(r.replacePods()) {
+			r.resetLocks()
+		}
+	case r.starts.phase == killed || r.replicas.IsTerminating():
+		r.starts.plan(restart)
+	default:
+		r.Terminate(restart)
+	}
+}
+
 // IsStopped implements actions.Controller.
 func (r *run) IsStopped() bool { return r.starts.phase != running }
 

@@ -316,6 +316,7 @@ func (r *run) connectActors(known stubs.KnownCommits) {
 		Epoch:        s.snapshots.Start,
 		MaySkipDumps: len(q.LongestWaitMs) > 0,
 		Known:        known,
+		ContainerOf:  s.kubelet.ContainerOf,
 		Journal:      r.journal,
 		Record:       r.Record,
 		Exclude:      r.excuse,
@@ -324,7 +325,7 @@ func (r *run) connectActors(known stubs.KnownCommits) {
 	r.session = s.proxy.NewSession(proxy.Config{
 		Host:        r,
 		Stubs:       containers{r.stubs, r},
-		Interceptor: r.faults,
+		Interceptor: interceptor{r.faults, r},
 		MaxHold:     s.horizon / 4,
 		OnlyWrites:  r.options.onlyWrites,
 	})
@@ -340,16 +341,22 @@ func (r *run) connectActors(known stubs.KnownCommits) {
 		IsOver:           r.isOver,
 		IsHeld:           r.isInterrupted,
 	})
+	conditions := s.checks.Conditions
+	if isSetUp := r.options.onlyWrites != nil; isSetUp {
+		conditions = nil
+	}
 	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps).UpTo(r.request.LastStep), workload.RunConfig{
 		State:       r.state,
 		Clock:       s.world,
 		Horizon:     s.horizon,
 		IsReference: r.isReference(),
+		Conditions:  conditions,
 		API:         r.admin,
 		Objects:     s.snapshots.Objects,
 		Expressions: func() invariant.State { return r.expressionState() },
 		Recorder:    r,
 		RunClient:   r.runClient,
+		Upgrade:     r.upgrade,
 		OnStep:      r.beginStage,
 		Fail:        r.stop,
 	})

@@ -12,6 +12,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/rbac"
 	"stopgap.dev/sandbox/internal/faults/actions"
+	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/observe/election"
@@ -87,7 +88,21 @@ func (r *run) Record(w *protocol.WriteRecord) {
 }
 
 // afterWrite follows a recorded write of another writer than the controller, before that writer goes on.
-func (r *run) afterWrite(w *protocol.WriteRecord) { r.faults.AfterOtherWrite(w) }
+func (r *run) afterWrite(w *protocol.WriteRecord) {
+	r.faults.AfterOtherWrite(w)
+	r.steps.ApplyIfHeld()
+}
+
+// interceptor implements proxy.Interceptor. As in afterWrite, a step with `when` follows the faults at a write.
+type interceptor struct {
+	*actions.Injector
+	run *run
+}
+
+func (i interceptor) AfterWrite(w *proxy.Write) {
+	i.Injector.AfterWrite(w)
+	i.run.steps.ApplyIfHeld()
+}
 
 func (r *run) record(w *protocol.WriteRecord) {
 	if !r.journal.HasObserved(w) {
@@ -127,6 +142,9 @@ func (r *run) record(w *protocol.WriteRecord) {
 	}
 	if w.By == protocol.WriteRecord_USER {
 		r.noteGivenState()
+	}
+	if w.Changed || w.By == protocol.WriteRecord_USER {
+		r.steps.Evaluate(r.journal.Versions())
 	}
 	w.ClusterPending = r.builtIn.IsPending() // kube-controller-manager runs now, and may call a webhook that writes
 	if w.By != protocol.WriteRecord_CONTROLLER {

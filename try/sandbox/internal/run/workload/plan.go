@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -37,6 +38,8 @@ type step struct {
 	requests []*Request
 	advance  time.Duration    // the time to let pass, if there are no requests
 	client   *protocol.Client // the one to run, likewise
+
+	isUpgrade bool
 }
 
 // Without returns the workload in which the steps with these numbers, counting from 1, do nothing.
@@ -74,14 +77,17 @@ func (p Planner) Plan(workload []manifest.Step) (all Steps, err error) {
 				return nil, protocol.InputErrorf("%s: %v", q.origin, err)
 			}
 		}
-		all = append(all, step{requests: requests, advance: given.Advance, client: given.GetRun()})
+		all = append(all, step{requests: requests, advance: given.Advance, client: given.GetRun(), isUpgrade: given.GetUpgrade()})
 	}
 	return all, nil
 }
 
 func (p Planner) planStep(given manifest.Step) (requests []*Request, err error) {
 	if given.GetDelete() != "" {
-		return p.planNamed(deleteVerb, given.GetDelete(), nil)
+		return p.planDeletion(given.GetDelete(), given.GetPropagation())
+	}
+	if given.Propagation != nil {
+		return nil, protocol.InputErrorf("only a step with `delete` can have `propagation`")
 	}
 	if given.GetPatch() != nil {
 		return p.planNamed(patchVerb, given.GetPatch().GetObject(), given.Merge)
@@ -94,6 +100,25 @@ func (p Planner) planStep(given manifest.Step) (requests []*Request, err error) 
 		requests = append(requests, found...)
 	}
 	return requests, nil
+}
+
+// propagations has the policies by their names in Step.propagation.
+var propagations = map[string]metav1.DeletionPropagation{
+	"background": metav1.DeletePropagationBackground,
+	"foreground": metav1.DeletePropagationForeground,
+	"orphan":     metav1.DeletePropagationOrphan,
+}
+
+func (p Planner) planDeletion(object, propagation string) ([]*Request, error) {
+	policy, isKnown := propagations[cmp.Or(propagation, "background")]
+	if !isKnown {
+		return nil, protocol.InputErrorf("delete %s: `propagation` is %q; expected background, foreground or orphan", object, propagation)
+	}
+	requests, err := p.planNamed(deleteVerb, object, nil)
+	for _, q := range requests {
+		q.propagation = policy
+	}
+	return requests, err
 }
 
 func isNamespaced(mapping *meta.RESTMapping) bool {

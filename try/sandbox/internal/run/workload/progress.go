@@ -39,12 +39,14 @@ type RunConfig struct {
 	// IsReference is set for a run without faults. Only there does a rejected
 	// request show that the input is invalid.
 	IsReference bool
+	Conditions  map[int]*invariant.Invariant // as in invariant.Checks
 
 	API         API
 	Objects     func() []*unstructured.Unstructured
 	Expressions func() invariant.State // returns the values for a step's templates
 	Recorder    Recorder
 	RunClient   func(*protocol.Client) (failure string)
+	Upgrade     func()      // begins to replace the controller
 	OnStep      func()      // follows each completed step
 	Fail        func(error) // ends the run
 }
@@ -60,7 +62,8 @@ type Progress struct {
 	isApplying      bool   // ApplyDue is running
 	hasClientFailed bool   // it is not run again
 
-	early *Attempt // that of the steps that are due early; may be nil
+	condition condition
+	early     *Attempt // that of the steps that are due early; may be nil
 }
 
 // Attempt is the outcome so far of one call of ApplyEarly.
@@ -117,9 +120,9 @@ func (p *Progress) IsOverdue() bool { return p.isOverdue }
 // WaitsUntil returns the time before which there is no further step or convergence point.
 func (p *Progress) WaitsUntil() time.Time { return time.UnixMilli(p.config.State.AdvanceUntilMs) }
 
-// Wait moves that time to d from now.
+// Wait postpones that time to at least d from now.
 func (p *Progress) Wait(d time.Duration) {
-	p.config.State.AdvanceUntilMs = p.config.Clock.Now().Add(d).UnixMilli()
+	p.config.State.AdvanceUntilMs = max(p.config.State.AdvanceUntilMs, p.config.Clock.Now().Add(d).UnixMilli())
 }
 
 // Continue makes the next step due, as after a convergence point. There must be one.
@@ -150,11 +153,18 @@ func (p *Progress) ApplyMissed(attempt *Attempt, count int, between func()) {
 
 // ApplyDue attempts the next step if it is due, and reports whether it has made any progress.
 func (p *Progress) ApplyDue() (hasActed bool) {
-	if p.due == 0 || p.config.Clock.Now().Before(p.WaitsUntil()) {
+	if !p.condition.wasEvaluated { // no write has followed the start or the last step
+		p.Evaluate(nil)
+	}
+	if p.due == 0 && !p.condition.hasHeld || p.config.Clock.Now().Before(p.WaitsUntil()) {
 		return false
 	}
 	if p.isApplying { // the controller runs during its webhooks and during a client, and may trigger a fault
 		p.noteWait("the user was already applying it")
+		return false
+	}
+	if obstacle := p.whyNotHeld(); obstacle != "" {
+		p.setObstacle(obstacle)
 		return false
 	}
 	p.isApplying = true
@@ -163,6 +173,11 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 	next := p.steps[state.StepsDone]
 	if next.client != nil {
 		return p.runClient(next.client)
+	}
+	if next.isUpgrade {
+		p.config.Upgrade()
+		p.completeWith("upgrade", "Controller")
+		return true
 	}
 	requests := next.requests[state.RequestsDone:]
 	p.setObstacle(unfinishedDeletion(p.config.Objects(), requests))
@@ -204,11 +219,16 @@ func (p *Progress) runClient(client *protocol.Client) (hasActed bool) {
 		p.setObstacle("its client failed: " + failure)
 		return true
 	}
-	w := &protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "run", Kind: "Client", Code: http.StatusOK}
+	p.completeWith("run", "Client")
+	return true
+}
+
+// completeWith records a step that makes no request.
+func (p *Progress) completeWith(verb, kind string) {
+	w := &protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: verb, Kind: kind, Code: http.StatusOK}
 	p.config.Recorder.Observe(w)
 	p.complete()
 	p.config.Recorder.Record(w)
-	return true
 }
 
 // beginAdvance starts a step that lets time pass. In real time it lasts at most a horizon.
@@ -227,9 +247,9 @@ func (p *Progress) complete() {
 	}
 	p.config.State.StepsDone++
 	p.config.State.RequestsDone = 0
-	p.due--
+	p.due, p.condition = max(0, p.due-1), condition{}
 	p.isOverdue, p.obstacle = false, ""
-	p.isApplying = false // a fault at the step's last write may apply the next one
+	p.isApplying = false // the step's last write may lead to the next one
 	p.config.OnStep()
 }
 

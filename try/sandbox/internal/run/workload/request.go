@@ -5,11 +5,13 @@
 package workload
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -42,9 +44,10 @@ type Request struct {
 	name        string
 	subresource string
 	body        []byte
-	template    *invariant.Template // yields the body of a workload step; may be nil
-	origin      string              // for error messages: FILE:LINE, or the verb and the object
-	source      *manifest.Manifest  // nil if there is no file
+	propagation metav1.DeletionPropagation // of a deletion; empty for the background
+	template    *invariant.Template        // yields the body of a workload step; may be nil
+	origin      string                     // for error messages: FILE:LINE, or the verb and the object
+	source      *manifest.Manifest         // nil if there is no file
 }
 
 // Origin returns where the user has asked for the request.
@@ -53,13 +56,14 @@ func (q *Request) Origin() string { return q.origin }
 // Namespace returns the namespace of the request's object, or "".
 func (q *Request) Namespace() string { return q.namespace }
 
-// Send makes the request, with server-side apply and background deletion.
+// Send makes the request, with server-side apply.
 func (q *Request) Send(api API) (code int, response []byte, err error) {
 	const options = "?fieldManager=kubectl&fieldValidation=Strict"
 	path := apiserver.PathOf(q.resource, q.namespace, q.name, q.subresource)
 	switch {
 	case q.verb == deleteVerb:
-		code, response, err = api(http.MethodDelete, path, "application/json", []byte(`{"propagationPolicy":"Background"}`))
+		body := fmt.Appendf(nil, `{"propagationPolicy":%q}`, cmp.Or(q.propagation, metav1.DeletePropagationBackground))
+		code, response, err = api(http.MethodDelete, path, "application/json", body)
 	case q.verb == createVerb:
 		code, response, err = api(http.MethodPost, path+"?fieldValidation=Strict", "application/json", q.body)
 	case q.verb == patchVerb || q.subresource != "":
