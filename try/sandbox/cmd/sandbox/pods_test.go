@@ -327,7 +327,7 @@ func TestContainersFromImages(t *testing.T) {
 	asksTwice := "api pods/db -o /dev/null || { " + postPod("db", serving) + "}; sleep 30; " + toServer + toServer
 	t.Run("a command is a crash point, at which only the controller dies", func(t *testing.T) {
 		s := c.script(t, nil, asksTwice)
-		sent := slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Verb != "send" })
+		sent := slices.DeleteFunc(slices.Clone(s.writes), func(w *protocol.WriteRecord) bool { return w.Verb != "send" })
 		if len(sent) != 1 || sent[0].Name != "db" || sent[0].Subresource != "PING" {
 			t.Fatalf("sent commands: got %v, want one PING to db", sent)
 		}
