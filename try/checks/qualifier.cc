@@ -15,7 +15,8 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
      "step as long agrees with the failing run."},
     {Qualifier::kOtherPath, "other-path",
      "The controller or the object never saw an intermediate state. After `early-step`, a run that "
-     "keeps the controller down during those steps agrees with the failing run. After an upgrade, "
+     "keeps the controller down during those steps agrees with the failing run. A finished Job "
+     "may also mix the values of both orders. After an upgrade, "
      "the old version agrees, or an upgrade while it is idle does. For an object that is created "
      "in a later step than in the reference run, a direct creation agrees."},
     {Qualifier::kAfterRestart, "after-restart",

@@ -91,7 +91,9 @@ class Oracle {
                        Differences& differences);
   bool RecursWithOtherInputs(const Place& place, const std::string& value, const RunRecord& run);
   void NoteRepeatedCommands(const Stage& expected, const Stage& stage);
-  Differences Constants(const Stage& expected, const Stage& stage, const RunRecord& run);
+  Differences Constants(const Stage& expected, const Stage& stage, const RunRecord& run,
+                        const Trace& trace);
+  std::vector<const RunRecord*> OrdersOfSteps(const Trace& trace, int64_t step);
   bool WouldExcuse(Qualifier qualifier, Difference one, const Circumstances& around) const;
   void MarkRecords(Qualifier qualifier, absl::FunctionRef<bool(const Difference&)> holds,
                    const Circumstances& around, Differences& differences);

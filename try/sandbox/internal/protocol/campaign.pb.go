@@ -298,8 +298,8 @@ type Campaign struct {
 	Dependency *string `protobuf:"bytes,63,opt,name=dependency" json:"dependency,omitempty"`
 	// A shell command that prints the dependency's state, which is then compared between runs.
 	DependencyDump *string `protobuf:"bytes,64,opt,name=dependency_dump,json=dependencyDump" json:"dependency_dump,omitempty"`
-	// A shell command that restores that state from standard input, in a dependency that has just
-	// started. By default, Stopgap restores it by repeating the run that led to it.
+	// A shell command that restores that state from standard input before each run. It is needed only
+	// without `dependency`.
 	DependencyRestore *string `protobuf:"bytes,65,opt,name=dependency_restore,json=dependencyRestore" json:"dependency_restore,omitempty"`
 	// Runs this machine's PostgreSQL as the `dependency`. `{}` selects the defaults.
 	Postgres *Postgres `protobuf:"bytes,80,opt,name=postgres" json:"postgres,omitempty"`
@@ -1528,8 +1528,9 @@ type Step struct {
 	//	*Step_Run
 	//	*Step_Upgrade
 	Action isStep_Action `protobuf_oneof:"action"`
-	// A CEL expression, as in `expect`. The step is applied as soon as it holds, without waiting for
-	// convergence, for example while a Job runs.
+	// A CEL expression. The step is applied as soon as it holds, without waiting for convergence.
+	//
+	// After `KIND: `, one object of that kind is enough.
 	When *string `protobuf:"bytes,8,opt,name=when" json:"when,omitempty"`
 	// What `delete` does to the object's dependents, as `kubectl delete --cascade`.
 	Propagation   *string `protobuf:"bytes,9,opt,name=propagation" json:"propagation,omitempty"`
@@ -1689,7 +1690,8 @@ type Step_Run struct {
 }
 
 type Step_Upgrade struct {
-	// Replaces the controller's old version, which is `upgrade-from`. All runs then start with that.
+	// Replaces the controller's old version, which is `upgrade-from`. All runs then start with
+	// that.
 	Upgrade bool `protobuf:"varint,7,opt,name=upgrade,oneof"`
 }
 

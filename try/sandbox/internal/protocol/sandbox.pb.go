@@ -1632,7 +1632,7 @@ type WriteTarget struct {
 	// of Ended.starts. With 0, it is the next match, even if that changes nothing.
 	Occurrence uint32 `protobuf:"varint,9,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
 	// For reports: what a later occurrence changes, such as "Ready=True", if no earlier occurrence
-	// changes the same. Schedules omit it.
+	// changes the same.
 	Changes       string `protobuf:"bytes,10,opt,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2467,8 +2467,8 @@ func (x *SkippedInput) GetUnusable() bool {
 // The first command of its kind that the controller sends to a container in a step is an EXTERNAL
 // write with that group, the verb "send", and the command's first words as the subresource.
 // A "change" by SQL has PostgreSQL's command tag as the subresource, such as "CREATE ROLE".
-// Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that with
-// the verb "upgrade" and the kind "Controller".
+// Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that
+// with the verb "upgrade" and the kind "Controller".
 type WriteRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
@@ -5782,9 +5782,9 @@ func (x *Failure) GetSnapshot() string {
 	return ""
 }
 
-// The cluster and the external state at one moment. It is stored in binary format as snapshots/ID in the
-// directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest names
-// a file in objects/.
+// The cluster and the external state at one moment. It is stored in binary format as snapshots/ID
+// in the directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest
+// names a file in objects/.
 type Snapshot struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Objects   map[string]string      `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // etcd key to the digest of the object's JSON.
