@@ -89,7 +89,7 @@ class WorkRecords {
 
   bool Explains(const Difference& one) {
     using enum CheckKind;
-    if (ends_.size() < 2 || one.object.type != Subject::Type::kObject) return false;
+    if (ends_.size() < 2) return false;
     const Subject family = FamilyOf(one.object);
     if (one.kind == kCopy || one.kind == kShared) return ExplainsCopy(family, one.expected);
     if (one.kind == kMissing || one.kind == kExtra)
