@@ -25,14 +25,14 @@ TEST(PodTableTest, EachCellHasEitherActionsOrAReason) {
 TEST(PodTableTest, TheActionOfEachRowPlansAtItsMoment) {
   for (const PodTableRow& row : PodTable()) {
     if (row.action == nullptr) continue;
-    const bool is_planned =
-        row.plan != nullptr ? row.action->plan != nullptr : row.action->plan_restart != nullptr;
-    EXPECT_TRUE(is_planned) << row.action->name << " at " << Trigger::Moment_Name(row.moment);
+    EXPECT_NE(row.action->plan, nullptr) << row.action->name;
+    EXPECT_EQ(row.plan_at_stop != nullptr, row.moment == Trigger::AT_RESTART) << row.action->name;
+    EXPECT_NE(row.plan_at_stop != nullptr, row.plan != nullptr) << row.action->name;
   }
 }
 
 TEST(PodTableTest, TheMomentChoosesTheCell) {
-  EXPECT_EQ(PodCellOf(kFailedPod.At(AtStart())).value().when, PodMoment::kWhileDown);
+  EXPECT_EQ(PodCellOf(kFailedPod.At(AtRestart())).value().when, PodMoment::kWhileDown);
   EXPECT_EQ(PodCellOf(kFailedPod.At(WhileIdle(0))).value().when, PodMoment::kWhileIdle);
   EXPECT_EQ(PodCellOf(kFailedPod.At(BeforeStep(1))).value().when, PodMoment::kAtStep);
 }

@@ -21,7 +21,7 @@ using testing::Not;
 std::vector<std::string> Selected(const std::vector<std::string>& faults) {
   std::vector<std::string> names;
   for (const FaultAction* action : kFaultActions) {
-    if (IsSelected(*action, {.start = "", .faults = faults})) names.emplace_back(action->name);
+    if (IsSelected(*action, {.faults = faults})) names.emplace_back(action->name);
   }
   return names;
 }
@@ -65,7 +65,6 @@ TEST(FaultSelectionTest, EachActionIsDocumentedAndInjectedUnderItsName) {
   for (const FaultAction* action : kFaultActions) {
     EXPECT_THAT(
         page, HasSubstr(absl::StrCat("| `", NameOf(action->family), "` | `", action->name, "` |")));
-    if (action == &kCrash) continue;
     EXPECT_THAT(sandbox, HasSubstr(absl::StrCat("\"", action->name, "\":")));
   }
 }

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 #include <filesystem>
 #include <fstream>
@@ -16,7 +17,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "try/config/file.h"
+#include "try/faults/lists.h"
 #include "try/testing/fake_facts.h"
+#include "try/testing/fake_runs.h"
 
 namespace try_ {
 namespace {
@@ -46,20 +49,42 @@ class OracleTest : public testing::Test, public Runner {
   }
   void Prefetch(const RunRequest&, uint32_t) override {}
   const RunRecord* Run(const RunRequest& request) override {
+    if (request.seed < 0x80 && CountStops(request) > 0) return RunWithRestart(request);
     inputs_ = request;
-    if (request.fault.action() == kRace.name && !races_.empty())
-      return &Record(races_[request.fault.order() % races_.size()]);
+    const Fault& fault = FaultOfLastProcess(request);
+    if (fault.action() == kRace.name && !races_.empty())
+      return &Record(races_[fault.order() % races_.size()]);
     const bool is_repetition = request.shortcuts == Shortcuts::kNone && has_learned_;
-    if (request.fault.action() == kRace.name || is_repetition) return reference_run_;
-    if (request.fault.at_convergence() || request.seed >= 0x80) return &Record(alternative_);
-    const bool is_fresh = request.snapshot == start_ && request.fault.action() == kEarlyStep.name;
+    if (fault.action() == kRace.name || is_repetition) return reference_run_;
+    if (fault.at_convergence() || request.seed >= 0x80) return &Record(alternative_);
     if (request.extended_seconds > 0) return &Record(alternative_);
-    if (is_fresh && !fresh_.empty()) return &Record(fresh_);
+    if (fault.action() == kEarlyStep.name && !fresh_.empty()) return &Record(fresh_);
     if (request.old_version && !old_.empty()) return &Record(old_);
-    if (request.old_version || request.snapshot != start_ ||
-        request.fault.action() == kEarlyStep.name)
-      return &Record(alternative_);
+    if (request.old_version || fault.action() == kEarlyStep.name) return &Record(alternative_);
     return &Record(reference_);
+  }
+
+  // The last process follows `alternative_`.
+  const RunRecord* RunWithRestart(const RunRequest& request) {
+    const auto stop = std::ranges::find_last_if(request.faults, IsCrash).begin();
+    RunRequest before = request;
+    before.faults.assign(request.faults.begin(), stop);
+    const RunRecord* first = Run(before);
+    if (first == nullptr) return nullptr;
+    const auto position = FurtherPositionOf(stop->trigger(), *first, TargetsOf(*first, snapshots_));
+    if (!position) return nullptr;
+    inputs_ = {.faults = {stop + 1, request.faults.end()}, .seed = request.seed};
+    return &Restart(*first, *stop, *position, Record(alternative_));
+  }
+
+  RunRecord& Restart(const RunRecord& first, const Fault& stop, const Position& position,
+                     RunRecord next) {
+    next.starts[0].set_snapshot(StateAt(first, position));
+    if (next.writes.empty()) next.snapshot = next.initial_snapshot();
+    return runs_.emplace_back(Restarted(first, stop, position, next));
+  }
+  RunRecord& RestartAtEnd(const RunRecord& first, const FaultAction& stop, const RunRecord& next) {
+    return Restart(first, stop.At(WhileIdle(first.converged.back().step())), EndOf(first), next);
   }
 
   std::string Save(const State& state, int step) {
@@ -101,6 +126,7 @@ class OracleTest : public testing::Test, public Runner {
 
   RunRecord& Record(const Script& script) {
     RunRecord& run = runs_.emplace_back(RunRecord{.end = RunRecord::End::kConverged});
+    SetStart(inputs_, run.snapshot = start_, run);
     for (int step = 0; step < std::ssize(script); ++step) {
       if (script[step].empty()) continue;
       for (const State& state : script[step]) {
@@ -117,32 +143,31 @@ class OracleTest : public testing::Test, public Runner {
 
   void Learn(const Script& reference, OracleOptions options = {}) {
     reference_ = reference;
-    options.start = start_ = Save({}, 0);
+    start_ = Save({}, 0);
     has_learned_ = false;
-    reference_run_ = Run({.snapshot = start_});
+    reference_run_ = Run({});
     oracle_.emplace(*reference_run_, *this, snapshots_, options);
     has_learned_ = true;
   }
 
-  History HistoryOf(const Script& script) {
-    inputs_ = {.snapshot = start_, .seed = 50};
-    return {
-        WholeRun({.snapshot = start_, .fault = fault_, .old_version = upgrade_}, Record(script))};
+  RunRecord& RunOf(const Script& script) {
+    inputs_ = {.seed = 50};
+    RunRecord& run = Record(script);
+    run.request.seed = 0;
+    if (!fault_.action().empty()) AddFired(fault_, {}, run);
+    return run;
   }
 
+  engine::Key128 KeyAtEndOf(const RunRecord& run) { return oracle_->KeyOf(run, EndOf(run)); }
+
   // Returns the kinds of the errors, and stores the warnings.
-  Kinds Errors(const Script& script) { return ErrorsIn(HistoryOf(script)); }
-  Kinds ErrorsIn(const History& history) {
+  Kinds Errors(const Script& script) { return ErrorsIn(RunOf(script)); }
+  Kinds ErrorsIn(const RunRecord& run) {
     Kinds errors;
     warnings_.clear();
     InjectedFaults faults;
-    for (const Segment& segment : history) {
-      if (segment.request.has_fault()) faults.push_back({segment.request.fault});
-      if (segment.crashed)
-        faults.push_back(
-            {.fault = kCrash.At(AtStart()), .is_upgrade = segment.request.old_version});
-    }
-    for (const Difference& one : oracle_->Check(history, faults).differences) {
+    for (const Fault& fault : run.request.faults) faults.push_back({fault});
+    for (const Difference& one : oracle_->Check(run, faults).differences) {
       if (one.severity == Severity::kWarning)
         warnings_.push_back(one);
       else
@@ -158,12 +183,10 @@ class OracleTest : public testing::Test, public Runner {
   }
   Kinds ErrorsAfterUpgrade(const Script& rest) {
     alternative_ = rest;
-    History history = {
-        WholeRun({.snapshot = start_, .old_version = true}, Record(Script(1, old_[0])))};
-    history[0].crashed = true;
-    inputs_.seed = 60;
-    history.push_back(WholeRun({.snapshot = history[0].snapshot}, Record(rest)));
-    return ErrorsIn(history);
+    inputs_ = {.old_version = true};
+    const RunRecord& old = Record(Script(1, old_[0]));
+    inputs_ = {.seed = 60};
+    return ErrorsIn(RestartAtEnd(old, kUpgrade, Record(rest)));
   }
 
   const std::string directory_ = testing::TempDir() + "/oracle";
@@ -178,7 +201,6 @@ class OracleTest : public testing::Test, public Runner {
   const RunRecord* reference_run_ = nullptr;
   bool has_learned_ = false;
   std::function<void(RunRecord&)> edit_;
-  bool upgrade_ = false;
   Differences warnings_;
   std::deque<RunRecord> runs_;
   int files_ = 0;
@@ -211,8 +233,7 @@ TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
   const auto errors = [&](const std::string& rules) {
     const config::Campaign campaign =
         config::ParseFile("rules: [" + rules + "]", "").value().campaign;
-    Learn(Only(Make("App")),
-          {.start = "", .rules = {campaign.rules().begin(), campaign.rules().end()}});
+    Learn(Only(Make("App")), {.rules = {campaign.rules().begin(), campaign.rules().end()}});
     return Errors(Only(Make("App", "'spec':{'a':{'b':'c'}}"))).size();
   };
   const auto rule = [](const std::string& match, const std::string& action = "ignore") {
@@ -318,7 +339,6 @@ TEST_F(OracleTest, OnlyAStatelessObjectMayBeReplacedAfterAStaleRestart) {
     fault_ = {};
     EXPECT_EQ(Errors(replaced), Kinds{kDeleted});
     fault_ = kStaleState.At(AtStart());
-    fault_.set_snapshot(start_);
     EXPECT_EQ(Errors(replaced), kind == "Service" ? Kinds{kDeleted} : Kinds());
   }
 }
@@ -331,7 +351,6 @@ TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreAWarning) {
   for (const std::string& body : {std::string(), claim}) {
     Learn({{pods(1, body)}, {pods(1, body)}});
     fault_ = kStaleState.At(AtStart());
-    fault_.set_snapshot(start_);
     EXPECT_EQ(Errors({{pods(1, body)}, {pods(2, body)}}), Kinds(body.empty() ? 0 : 2, kDeleted));
     EXPECT_EQ(warnings_.size(), body.empty() ? 2u : 0u);
   }
@@ -344,7 +363,6 @@ TEST_F(OracleTest, AHeadlessServiceMayFollowAStaleSpecOnlyWithItsStatelessPods) 
     const State first = {Make("Service", service), Make("Pod", pod)};
     Learn({{first}, {first}});
     fault_ = kStaleState.At(AtStart());
-    fault_.set_snapshot(start_);
     return Errors({{first}, {{Make("Service", service, 2), Make("Pod", pod, next_pod_uid)}}});
   };
   EXPECT_EQ(errors(headless, "", /*next_pod_uid=*/2), Kinds());
@@ -362,7 +380,6 @@ TEST_F(OracleTest, AGeneratedValueGoesWithItsStatelessPod) {
   };
   Learn({{pod(1, 1)}, {pod(1, 1)}});
   fault_ = kStaleState.At(AtStart());
-  fault_.set_snapshot(start_);
   EXPECT_EQ(Errors({{pod(1, 1)}, {pod(2, 2)}}), Kinds());
   EXPECT_EQ(Errors({{pod(1, 1)}, {pod(1, 2)}}), Kinds{CheckKind::kReplaced});
 }
@@ -381,7 +398,6 @@ TEST_F(OracleTest, AnOwnerOfStatelessPodsMayFollowAStaleSpecUnlessItIsAStatefulS
     const State first = OwnerWithPod(kind, "1");
     Learn({{first}, {first}});
     fault_ = kStaleState.At(AtStart());
-    fault_.set_snapshot(start_);
     EXPECT_EQ(Errors({{first}, {OwnerWithPod(kind, "2")}}),
               kind == "StatefulSet" ? Kinds{kDeleted} : Kinds());
   }
@@ -399,11 +415,11 @@ TEST_F(OracleTest, ASurplusObjectOfAnyKindMustNotStartPods) {
 
 TEST_F(OracleTest, AReorderedStatusWarnsWithoutFurtherRuns) {
   Learn(Only(Make("App", "'status':{'members':['a','b']}")));
-  oracle_->set_failovers({{.snapshot = start_, .fault = kEvictedPod.At(WhileIdle(0))}});
+  oracle_->set_failovers({{.faults = {kEvictedPod.At(WhileIdle(0))}}});
   const auto further_runs = [&](const std::string& members) {
-    const History history = HistoryOf(Only(Make("App", "'status':{'members':" + members + "}")));
+    const RunRecord& run = RunOf(Only(Make("App", "'status':{'members':" + members + "}")));
     const size_t before = runs_.size();
-    ErrorsIn(history);
+    ErrorsIn(run);
     return runs_.size() - before;
   };
   EXPECT_EQ(further_runs("['b','a']"), 0u);
@@ -438,9 +454,9 @@ TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
     Learn(Script{{first}});
     EXPECT_EQ(Errors(Script{{second}}), Kinds());
     EXPECT_EQ(Errors(Script{{first, second}}), errors) << kind;
-    const engine::Key128 key = oracle_->KeyOf(HistoryOf(Script{{first}}));
-    EXPECT_EQ(key, oracle_->KeyOf(HistoryOf(Script{{second}})));
-    EXPECT_NE(key, oracle_->KeyOf(HistoryOf(Script{{first, second}})));
+    const engine::Key128 key = KeyAtEndOf(RunOf(Script{{first}}));
+    EXPECT_EQ(key, KeyAtEndOf(RunOf(Script{{second}})));
+    EXPECT_NE(key, KeyAtEndOf(RunOf(Script{{first, second}})));
   }
 }
 
@@ -461,11 +477,10 @@ TEST_F(OracleTest, StatesWithOtherFieldOwnersAreNeverMerged) {
   Learn(owned_by("one"));
   for (const size_t crashes : {0, 5}) {
     const auto key = [&](const std::string& manager) {
-      const History last = HistoryOf(owned_by(manager));
-      History history(crashes, last[0]);
-      for (Segment& earlier : history) earlier.crashed = true;
-      history.push_back(last[0]);
-      return oracle_->KeyOf(history);
+      const RunRecord& process = RunOf(owned_by(manager));
+      const RunRecord* run = &process;
+      for (size_t i = 0; i < crashes; ++i) run = &RestartAtEnd(*run, kCrash, process);
+      return KeyAtEndOf(*run);
     };
     EXPECT_EQ(key("one"), key("one"));
     EXPECT_NE(key("one"), key("other")) << crashes;
@@ -486,16 +501,16 @@ TEST_F(OracleTest, CommandsRepeatUnlessAtMostOnce) {
   Learn(Only("exec migrate"));
   EXPECT_EQ(Errors(twice), Kinds());
   EXPECT_EQ(Errors(Script{{State()}}), Kinds{kOmitted});
-  Learn(Only("exec migrate"), {.start = "", .at_most_once = {"migrate"}});
+  Learn(Only("exec migrate"), {.at_most_once = {"migrate"}});
   EXPECT_EQ(Errors(twice), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, CallsRepeatUnlessAtMostOnce) {
   const Script twice = {{State(2, "POST /users")}};
-  Learn(Only("POST /users"), {.start = "", .at_most_once = {"PUT /users"}});
+  Learn(Only("POST /users"), {.at_most_once = {"PUT /users"}});
   EXPECT_EQ(Errors(twice), Kinds());
   for (const char* text : {"POST /users", "POST Service shop/db /users"}) {
-    Learn(Only("POST /users"), {.start = "", .at_most_once = {text}});
+    Learn(Only("POST /users"), {.at_most_once = {text}});
     EXPECT_EQ(Errors(twice), Kinds{kRepeated});
   }
 }
@@ -507,10 +522,10 @@ TEST_F(OracleTest, AWordIsNoGeneratedNumber) {
 }
 
 TEST_F(OracleTest, AtMostOnceCountsAllThatContainItsText) {
-  Learn(Only("POST /backup?id=1"), {.start = "", .at_most_once = {"POST /backup"}});
+  Learn(Only("POST /backup?id=1"), {.at_most_once = {"POST /backup"}});
   EXPECT_EQ(Errors({{State{"POST /backup?id=1", "POST /backup?id=2"}}}), Kinds{kRepeated});
   const Script both = {{State{"exec save a", "exec save b"}}};
-  Learn(both, {.start = "", .at_most_once = {"save"}});
+  Learn(both, {.at_most_once = {"save"}});
   EXPECT_EQ(Errors(both), Kinds());
 }
 
@@ -755,10 +770,14 @@ TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
   const State old = {Make("Job", "", 1, "old")}, renamed = {Make("Job")};
   Learn(Script{{renamed}});
   alternative_ = Script{{old}};
-  upgrade_ = true;
-  EXPECT_EQ(Errors(Script{{old}}), Kinds());
-  EXPECT_EQ(Errors(Script{{renamed}}), Kinds());
-  EXPECT_EQ(Errors(Script{{old, renamed}}), Kinds{kRepeated});
+  const auto errors = [&](const Script& script) {
+    inputs_ = {.old_version = true};
+    const RunRecord& before = Record({});
+    return ErrorsIn(Restart(before, kUpgrade.At(AtStart()), {}, RunOf(script)));
+  };
+  EXPECT_EQ(errors(Script{{old}}), Kinds());
+  EXPECT_EQ(errors(Script{{renamed}}), Kinds());
+  EXPECT_EQ(errors(Script{{old, renamed}}), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, SkippedStepMustReachWhatAFreshInstallReaches) {
@@ -875,27 +894,27 @@ TEST_F(OracleTest, LostResponseMustNotRepeatATick) {
     run.converged[0].mutable_periodic(0)->set_name("*");
   };
   Learn({std::vector<State>(2)});
-  const RunRequest request = {.snapshot = start_, .fault = kLostResponse.At(AtStart())};
-  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds());
+  fault_ = kLostResponse.At(AtStart());
+  EXPECT_EQ(Errors(reference_), Kinds());
   second_ms = 20;
-  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRepeated});
+  EXPECT_EQ(Errors(reference_), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
   const auto errors = [&](const std::string& kind, const FaultAction& action) {
     const State alive = {Make("App"), Make(kind)}, none, leaked = {Make(kind, "", 2)};
     Learn({{alive}, {none}});
-    RunRecord &past = Record(reference_), &next = Record({{}, {leaked}});
+    RunRecord &past = RunOf(reference_), &next = RunOf({{}, {leaked}});
     past.writes[1].set_by(WriteRecord::USER);
     past.writes[1].set_verb("delete");
     past.writes[1].set_kind("App");
     past.writes[1].set_name("a");
     next.writes[0].set_kind(kind);
     next.writes[0].set_name("a");
-    Fault stale = action.At(AtStart());
-    stale.set_snapshot(past.writes[0].snapshot());
-    return ErrorsIn({WholeRun({.snapshot = start_}, past),
-                     WholeRun({.snapshot = past.snapshot, .fault = stale}, next)});
+    Fault stale = action.At(AtRestart());
+    stale.set_stale_writes(1);
+    if (action.serves_old_state) AddFired(stale, {}, next);
+    return ErrorsIn(RestartAtEnd(past, kCrash, next));
   };
   EXPECT_EQ(errors("ConfigMap", kStaleState), Kinds());
   EXPECT_EQ(warnings_.size(), 1u);
@@ -917,13 +936,13 @@ TEST_F(OracleTest, LongerHistoryMayPassADeadlineThatALongerReferencePasses) {
 TEST_F(OracleTest, DeadlineMayDeleteAnEstablishedObject) {
   const State alive = {Make("Pod")}, none;
   Learn(Script{{alive}});
-  History history = HistoryOf(reference_);
+  const RunRecord& first = RunOf(reference_);
   edit_ = [](RunRecord& run) { run.writes.back().set_ms(1'800'000); };
-  history.push_back(WholeRun({.snapshot = history[0].snapshot}, Record(Script{{none}})));
+  const RunRecord& run = RestartAtEnd(first, kCrash, Record(Script{{none}}));
   alternative_ = Script{{alive, none}};
-  EXPECT_EQ(ErrorsIn(history), Kinds());
+  EXPECT_EQ(ErrorsIn(run), Kinds());
   alternative_ = reference_;
-  EXPECT_EQ(ErrorsIn(history), (Kinds{kDeleted, kMissing}));
+  EXPECT_EQ(ErrorsIn(run), (Kinds{kDeleted, kMissing}));
 }
 
 }  // namespace

@@ -5,11 +5,16 @@
 
 #include <cstdlib>
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
 namespace try_ {
 namespace {
+
+constexpr char kScheduleHeader[] =
+    "# proto-file: try/search/schedule.proto\n# proto-message: try_.schedule.Schedule\n";
 
 constexpr char kScheduleText[] = R"(# proto-file: try/search/schedule.proto
 # proto-message: try_.schedule.Schedule
@@ -21,8 +26,12 @@ campaign {
   }
   states_max: 99
 }
-runs { crash { action: "crash" trigger { moment: AFTER_CONVERGENCE } } recording { trace: "9c" } }
-runs { fault { action: "early-step" steps: 2 } }
+run {
+  faults { action: "crash" trigger { moment: WHILE_IDLE } }
+  faults { action: "early-step" steps: 2 trigger { moment: AT_RESTART } }
+}
+recording { trace: "9c" }
+version: 2
 sha256: "stale"
 )";
 
@@ -43,9 +52,10 @@ TEST(ScheduleFileTest, BeginsWithTheHeaderByWhichReplayRecognizesIt) {
 
 TEST(ScheduleFileTest, HasAVersionAndRejectsAnotherOne) {
   const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
-  EXPECT_THAT(text, testing::HasSubstr("\nversion: 1\n"));
-  EXPECT_THAT(ScheduleErrorWith("sha256", "new_field: 1\nversion: 2\nsha256"),
-              testing::StartsWith("f: expected schedule version 1, got 2"));
+  EXPECT_THAT(text, testing::HasSubstr("\nversion: 2\n"));
+  EXPECT_THAT(ScheduleErrorWith("version: 2", "new_field: 1\nversion: 3"),
+              testing::StartsWith("f: expected schedule version 1 or 2, got 3"));
+  EXPECT_THAT(ScheduleErrorWith("version: 2", "version: 0"), testing::HasSubstr("got 0"));
 }
 
 TEST(ScheduleFileTest, DropsTheValuesOfRulesThatAreGone) {
@@ -103,7 +113,7 @@ TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
   campaign.add_env("SCHEDULE_TOKEN");
   campaign.mutable_processes(0)->add_command(value);
   campaign.mutable_steps(1)->mutable_patch()->set_merge(patch);
-  schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write()->set_name(value);
+  schedule.mutable_run()->mutable_faults(0)->mutable_trigger()->mutable_write()->set_name(value);
 
   const std::string text = FormatSchedule(schedule, Environment({"SCHEDULE_TOKEN"}));
   EXPECT_THAT(text, testing::Not(testing::HasSubstr("secret")));
@@ -111,7 +121,7 @@ TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
   EXPECT_FALSE(file.is_edited);
   EXPECT_EQ(file.settings.campaign.processes(0).command(1), value);
   EXPECT_EQ(file.settings.campaign.steps(1).patch().merge(), patch);
-  EXPECT_EQ(file.schedule.runs(0).crash().trigger().write().name(), value);
+  EXPECT_EQ(file.schedule.run().faults(0).trigger().write().name(), value);
 }
 
 TEST(ScheduleFileTest, NamesTheLineOfAnInvalidSetting) {
@@ -125,14 +135,63 @@ TEST(ScheduleFileTest, NamesTheLineOfAnInvalidSetting) {
 }
 
 TEST(ScheduleFileTest, NamesTheLineOfAnInvalidRun) {
-  EXPECT_EQ(ScheduleErrorWith("moment: AFTER_CONVERGENCE", ""),
-            "f:11: expected the action \"crash\" at AFTER_WRITE or AFTER_CONVERGENCE");
+  EXPECT_EQ(ScheduleErrorWith("moment: WHILE_IDLE", ""),
+            "f:12: expected the moment AFTER_WRITE or WHILE_IDLE for crash");
   EXPECT_EQ(ScheduleErrorWith("early-step", "late-step"),
-            "f:12: expected an action that the sandbox injects");
-  for (const char* steps : {"steps: 3", "steps: 2 trigger { step: 1 }", "trigger { step: -1 }"})
-    EXPECT_EQ(ScheduleErrorWith("steps: 2", steps),
-              "f:12: expected steps of the workload, which has 2");
-  EXPECT_EQ(ScheduleErrorWith("runs {", "# runs {"), "f:1: expected at least one run");
+            "f:13: expected an action that the sandbox injects");
+  for (const char* steps :
+       {"steps: 3 trigger {", "steps: 2 trigger { step: 1", "trigger { step: -1"})
+    EXPECT_EQ(ScheduleErrorWith("steps: 2 trigger {", steps),
+              "f:13: expected steps of the workload, which has 2");
+}
+
+// Returns the message for a schedule or a regression whose faults begin in line 5, one a line.
+std::string ProblemOfFaults(const std::vector<std::string>& faults, bool is_regression = false) {
+  std::string text = absl::StrCat(
+      kScheduleHeader,
+      is_regression ? "triggers { steps: 'a'" : "campaign { steps { apply: 'a' } }", "\nrun {\n");
+  for (const std::string& fault : faults) absl::StrAppend(&text, "faults { ", fault, " }\n");
+  absl::StrAppend(&text, is_regression ? "}}" : "}", "\nversion: 2\nsha256: 'stale'\n");
+  return std::string(ParseAsWritten(text, "f").status().message());
+}
+
+TEST(ScheduleFileTest, NamesTheLineOfAFaultThatDoesNotFitTheOnesBeforeIt) {
+  const auto at = [](const char* action, const char* moment) {
+    return absl::StrCat("action: '", action, "' trigger { moment: ", moment, " }");
+  };
+  const std::string crash = at("crash", "WHILE_IDLE"), downtime = at("downtime", "AT_RESTART"),
+                    lost = at("lost-request", "BEFORE_WRITE"),
+                    held = at("early-step", "WHILE_HELD_UP"),
+                    outage = at("api-outage", "WHILE_IDLE");
+  const std::string needs_stop = "expected a crash, a shutdown or an upgrade before AT_RESTART";
+  const std::string needs_holder =
+      "expected an early step after a fault that holds up the controller, for WHILE_HELD_UP";
+  EXPECT_EQ(ProblemOfFaults({}), "");
+  EXPECT_EQ(ProblemOfFaults({outage, lost, held, crash, downtime}), "");
+  EXPECT_EQ(ProblemOfFaults({at("shutdown", "AFTER_WRITE"), downtime}), "");
+  EXPECT_EQ(ProblemOfFaults({downtime}), "f:5: " + needs_stop);
+  EXPECT_EQ(ProblemOfFaults({crash, lost, downtime}), "f:7: " + needs_stop);
+  EXPECT_EQ(ProblemOfFaults({held}), "f:5: " + needs_holder);
+  EXPECT_EQ(ProblemOfFaults({crash, held}), "f:6: " + needs_holder);
+  EXPECT_EQ(ProblemOfFaults({lost, at("race", "WHILE_HELD_UP")}), "f:6: " + needs_holder);
+  EXPECT_EQ(ProblemOfFaults({outage, crash, outage}),
+            "f:7: expected at most one fault of the cluster");
+  EXPECT_EQ(ProblemOfFaults({at("upgrade", "WHILE_IDLE")}),
+            "f:5: expected old_version for an upgrade");
+  EXPECT_EQ(ProblemOfFaults({crash, at("evicted-pod", "AT_RESTART")}),
+            "f:6: expected the pod for evicted-pod");
+  EXPECT_EQ(ProblemOfFaults({crash, downtime}, /*is_regression=*/true), "");
+  EXPECT_EQ(ProblemOfFaults({lost, downtime}, /*is_regression=*/true), "f:3: " + needs_stop);
+}
+
+TEST(ScheduleFileTest, NeedsARunAndSoDoesEachTrigger) {
+  const auto problem = [](const char* fields) {
+    const std::string text = absl::StrCat(kScheduleHeader, fields, "\nversion: 2\nsha256: 'a'\n");
+    return std::string(ParseAsWritten(text, "f").status().message());
+  };
+  EXPECT_EQ(problem("campaign {}"), "f:1: expected a run");
+  EXPECT_EQ(problem("triggers { run {} }"), "");
+  EXPECT_EQ(problem("triggers { run {} }\ntriggers {}"), "f:4: expected a run");
 }
 
 TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
@@ -140,7 +199,7 @@ TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
   for (size_t size = 0; size < text.size() - 1; ++size)
     EXPECT_TRUE(absl::IsInvalidArgument(ParseSchedule(text.substr(0, size), "f").status())) << size;
   EXPECT_EQ(ScheduleErrorWith("sha256: \"stale\"\n", ""),
-            "f:13: expected sha256: the file is truncated");
+            "f:17: expected sha256: the file is truncated");
 }
 
 }  // namespace

@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <string>
 #include <vector>
+
+#include "try/faults/actions.h"
+#include "try/testing/fake_runs.h"
 
 namespace try_ {
 namespace {
@@ -15,7 +19,11 @@ Roots RootsAt(const Texts& paths) {
 }
 
 RunResult After(uint32_t writes, const Texts& paths, Difference first = {}) {
-  return {.history = {{.request = {}, .writes = writes, .crashed = true}, {}},
+  static std::deque<RunRecord> runs;
+  RunRecord process = {.writes = std::vector<WriteRecord>(writes)};
+  SetStart({}, "", process);
+  runs.push_back(Restarted(process, kCrash.At(AfterWrite({})), MakePosition(writes, 0), process));
+  return {.run = &runs.back(),
           .differences = paths.empty() ? Differences() : Differences{first},
           .roots = RootsAt(paths)};
 }

@@ -12,6 +12,7 @@ namespace {
 class TitleTest : public testing::Test {
  protected:
   TitleTest() {
+    run_.starts.emplace_back();
     protocol::ObjectView& app = *view_.add_objects();
     app.set_kind("App");
     app.set_is_custom(true);
@@ -25,7 +26,7 @@ class TitleTest : public testing::Test {
     return {.kind = check, .object = ObjectNamed(kind, "", "a")};
   }
 
-  Lead LeadAmong(const Differences& all) { return LeadOf({WholeRun({}, run_)}, all); }
+  Lead LeadAmong(const Differences& all) { return LeadOf(run_, all); }
   std::string Title(const Differences& all) { return TitleOf(all[LeadAmong(all).index]); }
 
   RunRecord run_;

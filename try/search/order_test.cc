@@ -37,12 +37,11 @@ TEST(ExecutionOrderTest, EachKindRunsOnceAndThenProductiveKindsMoreOften) {
 
 TEST(ExecutionOrderTest, EachCellOfThePodTableRunsBeforeAnyKindRunsAgain) {
   const auto failure = [](const Trigger& trigger, const char* label) {
-    const PlannedRun run = {.before = {},
-                            .request = {.snapshot = "", .fault = kFailedPod.At(trigger)}};
+    const RunRequest run = {.faults = {kFailedPod.At(trigger)}};
     return RatedRun{.kind = KindOf(run), .step = 0, .call_site = label};
   };
   const RatedPlan plan = {At("stale-state", 0, "a"), At("stale-state", 0, "b"),
-                          failure(WhileIdle(0), "idle"), failure(AtStart(), "down")};
+                          failure(WhileIdle(0), "idle"), failure(AtRestart(), "down")};
   EXPECT_THAT(First(4, {plan}), ElementsAre("stale-state 0 a", "failed-pod 0 idle",
                                             "failed-pod 0 down", "stale-state 0 b"));
 }

@@ -25,7 +25,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-absl::StatusOr<History> RepeatIn(Session& session, const schedule::Schedule& schedule) {
+absl::StatusOr<const RunRecord*> RepeatIn(Session& session, const schedule::Schedule& schedule) {
   return Repeat(schedule, PlannerOptionsOf(session), session.pool(), session.snapshots());
 }
 
@@ -58,7 +58,7 @@ class SearchTest : public testing::Test {
     return *search_;
   }
 
-  FakeSearch& Replay(const std::string& controller, const schedule::Schedule& schedule,
+  FakeSearch& Replay(const std::string& controller, const schedule::Run& schedule,
                      uint32_t seeds = 1) {
     FakeOptions options = Options(controller);
     options.triggers = {{.trigger = TriggerOf(schedule, CampaignIn(options)), .seeds = seeds}};
@@ -73,23 +73,23 @@ class SearchTest : public testing::Test {
     return search.Begin();
   }
 
-  // Returns the representative history of each bug.
-  std::vector<History> Bugs() const {
-    std::vector<History> bugs;
+  // Returns the representative run of each bug.
+  std::vector<RunRecord> Bugs() const {
+    std::vector<RunRecord> bugs;
     for (const Cause& cause : search_->exploration.causes) {
-      if (cause.IsBug()) bugs.push_back(search_->exploration.results[cause.results[0]].history);
+      if (cause.IsBug()) bugs.push_back(*search_->exploration.results[cause.results[0]].run);
     }
     return bugs;
   }
 
-  // Describes each injected fault of this kind, after the crash that preceded it.
+  // Describes each run whose last fault is of this kind, and follows a holder with this action.
   std::vector<std::string> Injected(const FaultAction& action,
-                                    const std::string& during = "") const {
+                                    const std::string& holder = "") const {
     std::vector<std::string> texts;
     for (const RunResult& result : search_->exploration.results) {
-      const Fault& fault = result.history.back().request.fault;
-      if (fault.action() != action.name || fault.trigger().during() != during) continue;
-      texts.push_back(result.history[0].crash_text + "; " + result.history.back().fault_text);
+      const RunRequest& request = result.run->request;
+      if (&ActionOf(request) == &action && KindOf(request).holder == holder)
+        texts.push_back(Describe(request));
     }
     return texts;
   }
@@ -161,8 +161,8 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   const Cause& cause = search.exploration.causes[0];
   EXPECT_TRUE(cause.IsBug());
   EXPECT_EQ(search.exploration.results[cause.results[0]].differences[0].kind, CheckKind::kRepeated);
-  const schedule::Schedule schedule =
-      ScheduleOf(search.exploration.results[cause.results[0]].history, search.session.snapshots());
+  const schedule::Run schedule =
+      ScheduleOf(*search.exploration.results[cause.results[0]].run, search.session.snapshots());
 
   FakeSearch& again = Replay("random-name", schedule);
   EXPECT_EQ(again.exploration.causes.size(), 1u);
@@ -201,7 +201,7 @@ TEST_F(SearchTest, APreemptedRunIsNeitherABugNorAPass) {
 TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
   Explore(Options("second-crash"));
   ASSERT_EQ(Bugs().size(), 1u);
-  EXPECT_EQ(Bugs()[0].size(), 3u);
+  EXPECT_EQ(Bugs()[0].starts.size(), 3u);
 }
 
 TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
@@ -223,8 +223,7 @@ TEST_F(SearchTest, ANeedlessRolloutAndADeletionHaveDifferentRoots) {
   FakeSearch& search = Explore(Options("random-name"));
   const auto roots = [&](CheckKind kind) {
     const Difference difference = {.kind = kind, .object = ObjectNamed("StatefulSet", "", "db")};
-    return RootsOf(Bugs().at(0), {difference}, search.exploration.results[0].history,
-                   search.session.snapshots());
+    return RootsOf(Bugs().at(0), {difference}, *search.reference.run, search.session.snapshots());
   };
   EXPECT_NE(roots(CheckKind::kRolled), roots(CheckKind::kDeleted));
 }
@@ -236,8 +235,7 @@ TEST_F(SearchTest, AConditionsMessageIsNoPartOfItsRoot) {
     Difference difference = bug.Leading();
     difference.found = message;
     difference.condition_status = status;
-    return RootsOf(bug.history, {difference}, search.exploration.results[0].history,
-                   search.session.snapshots());
+    return RootsOf(*bug.run, {difference}, *search.reference.run, search.session.snapshots());
   };
   EXPECT_EQ(roots("timeout", "True"), roots("forbidden", "True"));
   EXPECT_NE(roots("timeout", "True"), roots("timeout", "Unknown"));
@@ -271,11 +269,8 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
   FakeSearch& search = Explore(options);
   size_t accepted = 0;
   for (const RunResult& result : search.exploration.results) {
-    History reworded = result.history;
-    for (Segment& segment : reworded) {
-      segment.fault_text = segment.crash_text = "other words";
-      segment.request.fault.set_step_labels("other steps");
-    }
+    RunRecord reworded = *result.run;
+    for (Fault& fault : reworded.request.faults) fault.set_step_labels("other steps");
     const RunResult again = Judge(search.reference, search.session).ResultOf(reworded);
     ASSERT_EQ(again.faults.size(), result.faults.size());
     for (size_t at = 0; at < again.faults.size(); ++at)
@@ -306,18 +301,18 @@ TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
 
 TEST_F(SearchTest, DoesNotExtendAFailedHistory) {
   for (const RunResult& result : Explore(Options("random-name")).exploration.results) {
-    EXPECT_LE(result.history.size(), 2u);
+    EXPECT_LE(result.run->starts.size(), 2u);
   }
 }
 
-TEST_F(SearchTest, KeepsHistoriesContinuous) {
+TEST_F(SearchTest, EachProcessStartsInTheStateThatTheLastOneHasLeft) {
   FakeSearch& search = Explore(Options("second-crash", 1));
   for (const RunResult& result : search.exploration.results) {
-    std::string snapshot = search.session.opened().snapshot();
-    for (const Segment& segment : result.history) {
-      EXPECT_EQ(segment.request.snapshot, snapshot);
-      snapshot = segment.snapshot;
-    }
+    const RunRecord& run = *result.run;
+    EXPECT_EQ(run.initial_snapshot(), search.session.opened().snapshot());
+    EXPECT_EQ(run.starts.size(), 1 + CountStops(run.request));
+    for (const protocol::Start& start : run.starts)
+      EXPECT_EQ(start.snapshot(), StateAt(run, start.position()));
   }
 }
 
@@ -325,7 +320,7 @@ TEST_F(SearchTest, CrashesAgainOnlyAtWritesOfTheRecovery) {
   FakeOptions options = Options("counter");
   AddRule("status.starts", "ignore", options);
   for (const RunResult& result : Explore(options).exploration.results) {
-    EXPECT_LE(result.history.size(), 2u);
+    EXPECT_LE(result.run->starts.size(), 2u);
   }
 }
 
@@ -344,7 +339,7 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
   };
   FakeOptions options = Options("many");
   Explore(options);
-  EXPECT_EQ(count(ActionOf(Fault())), 5);
+  EXPECT_EQ(count(kCrash), 5);
   ASSERT_THAT(Injected(kLostRequest),
               testing::UnorderedElementsAre(HasSubstr("Task"), HasSubstr("Job"),
                                             HasSubstr("default/1"), HasSubstr("default/5")));
@@ -352,7 +347,7 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
   EXPECT_THAT(Injected(kLostRequest)[0], HasSubstr("Task"));
   CampaignIn(options).set_thorough(true);
   Explore(options);
-  EXPECT_EQ(count(kLostRequest), 3 * 5);  // Alone, and after each of two API outages.
+  EXPECT_EQ(count(kLostRequest), 2 * 5);  // Alone, and after an API outage at the start.
 }
 
 TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
@@ -425,7 +420,7 @@ TEST_F(SearchTest, ADifferenceIsShownBeforeItIsJudgedWithinTheLimits) {
 TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
   Explore(Options("racy"));
   ASSERT_EQ(Bugs().size(), 1u);
-  EXPECT_EQ(Describe(Bugs()[0]), "requests, events and threads are reordered (order 2)");
+  EXPECT_EQ(Describe(Bugs()[0].request), "requests, events and threads are reordered (order 2)");
 }
 
 TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
@@ -450,22 +445,22 @@ TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifferen
   };
   const auto before = logs();
   EXPECT_EQ(repeat("second-crash"), "");
-  EXPECT_EQ(logs() - before, 2 * 3);  // The log and the trace of each run.
-  EXPECT_THAT(repeat("good"), HasSubstr("at request 2, idle, in run 2"));
+  EXPECT_EQ(logs() - before, 2 * 2);  // The log and the trace of it and of the reference run.
+  EXPECT_THAT(repeat("good"), HasSubstr("at request 3, idle"));
 }
 
 TEST_F(SearchTest, RepeatsARecordingWithItsShortcuts) {
   FakeSearch& search = Explore(Options("random-name"));
   for (const Shortcuts shortcuts : {Shortcuts::kLearned, Shortcuts::kLongJumps}) {
-    History history = Bugs().at(0);
-    history.back().request.shortcuts = shortcuts;
+    RunRecord run = Bugs().at(0);
+    run.request.shortcuts = shortcuts;
     const schedule::Schedule schedule = RecordedScheduleOf(
-        history, *search.reference.run, search.session.pool(), search.session.snapshots());
+        run, *search.reference.run, search.session.pool(), search.session.snapshots());
     FakeSearch again(Options("random-name"));
     ASSERT_TRUE(again.session.Open().ok());
-    const absl::StatusOr<History> repeated = RepeatIn(again.session, schedule);
+    const absl::StatusOr<const RunRecord*> repeated = RepeatIn(again.session, schedule);
     ASSERT_TRUE(repeated.ok()) << repeated.status();
-    EXPECT_EQ(repeated->back().request.shortcuts, shortcuts);
+    EXPECT_EQ((*repeated)->request.shortcuts, shortcuts);
   }
 }
 
@@ -477,8 +472,8 @@ TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
 
 TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   Explore(Options("random-name"));
-  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
-  schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write()->set_name("a");
+  schedule::Run schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
+  schedule.mutable_faults(0)->mutable_trigger()->mutable_write()->set_name("a");
   EXPECT_THAT(Replay("unlucky", schedule).exploration.causes, IsEmpty());
   EXPECT_EQ(Replay("unlucky", schedule, /*seeds=*/2).exploration.causes.size(), 1u);
   EXPECT_THAT(Replay("good", schedule, /*seeds=*/8).exploration.causes, IsEmpty());
@@ -488,9 +483,8 @@ TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
 
 TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
   Explore(Options("phases"));
-  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
-  WriteTarget& write =
-      *schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write();
+  schedule::Run schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
+  WriteTarget& write = *schedule.mutable_faults(0)->mutable_trigger()->mutable_write();
   write.set_occurrence(write.occurrence() + 1);
   EXPECT_EQ(Replay("phases", schedule).exploration.causes.size(), 1u);
 }
@@ -539,17 +533,15 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
   CampaignIn(options).set_upgrade_from("good");
   FakeSearch& search = Explore(options);
   WorkerPool pool(options.pool);
+  ASSERT_TRUE(pool.Open().ok());
   Replayer replayer(pool, search.session.snapshots(),
-                    {.start = pool.Open().value().snapshot(),
-                     .workload = {"apply edit", "apply edit"},
-                     .upgrade = true});
+                    {.workload = {"apply edit", "apply edit"}, .upgrade = true});
   for (const RunResult& result : search.exploration.results) {
-    const schedule::Schedule schedule = ScheduleOf(result.history, search.session.snapshots());
+    const schedule::Run schedule = ScheduleOf(*result.run, search.session.snapshots());
     const auto again = replayer.Follow(schedule, 0, /*any_occurrence=*/true);
     ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_EQ(Describe(again->front()), Describe(result.history));
-    EXPECT_EQ(again->front().back().request.fault.trigger().write(),
-              result.history.back().request.fault.trigger().write());
+    EXPECT_EQ(Describe(again->front()->request), Describe(result.run->request));
+    EXPECT_EQ(again->front()->request.faults, result.run->request.faults);
   }
 }
 
@@ -557,16 +549,13 @@ TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
   FakeSearch& search = Explore(Options("cached", 2));
   std::set<std::string> kinds;
   for (const RunResult& result : search.exploration.results) {
-    const schedule::Schedule schedule = ScheduleOf(result.history, search.session.snapshots());
-    for (int at = 0; at < schedule.runs_size(); ++at) {
-      const schedule::Run& run = schedule.runs(at);
-      const Segment& segment = result.history[at];
-      Fault fault = FaultOf(run, {"apply edit", "apply edit"});
-      fault.set_snapshot(segment.request.fault.snapshot());
-      EXPECT_EQ(fault, segment.request.fault) << segment.fault_text;
-      EXPECT_EQ(run.has_crash() ? Describe(run.crash()) : "", segment.crash_text);
-      kinds.insert(fault.action() + "/" + fault.trigger().during());
-    }
+    const schedule::Run schedule = ScheduleOf(*result.run, search.session.snapshots());
+    const RunRequest& request = result.run->request;
+    EXPECT_EQ(WithStepLabels({schedule.faults().begin(), schedule.faults().end()},
+                             {"apply edit", "apply edit"}),
+              request.faults)
+        << Describe(request);
+    kinds.insert(absl::StrCat(ActionOf(request).name, "/", KindOf(request).holder));
   }
   EXPECT_THAT(kinds, testing::IsSupersetOf({"stale-state/", "rejected-write/", "early-step/",
                                             "early-step/lost-request", "early-step/delayed-watch",
@@ -592,9 +581,10 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   const std::vector<std::string> stale = Injected(kStaleState);
   for (const char* point : {"idle", "idle after step 1"}) {
     for (const char* write : {"delete Pod", "update Task"}) {
-      EXPECT_THAT(stale,
-                  Contains(HasSubstr(absl::StrCat(
-                      point, "; the controller restarts with stale state from before \"", write))));
+      EXPECT_THAT(
+          stale,
+          Contains(HasSubstr(absl::StrCat(
+              point, "; then the controller restarts with stale state from before \"", write))));
     }
   }
   EXPECT_THAT(search_->exploration.selection.unplanned,
@@ -618,16 +608,15 @@ TEST_F(SearchTest, FollowsEveryRunToTheLastStep) {
   const std::vector<RunResult>& results = Explore(Options("good", 2)).exploration.results;
   EXPECT_GT(results.size(), 10u);
   for (const RunResult& result : results)
-    EXPECT_EQ(result.history.back().record->converged.back().step(), 2) << Describe(result.history);
+    EXPECT_EQ(result.run->converged.back().step(), 2) << Describe(result.run->request);
 }
 
-// Describes each history and its differences.
+// Describes each run and its differences.
 std::vector<std::string> OutcomesOf(const FakeSearch& search) {
   std::vector<std::string> outcomes;
   for (const RunResult& result : search.exploration.results) {
-    const Segment& last = result.history.back();
-    absl::StrAppend(&outcomes.emplace_back(), Describe(result.history),
-                    last.record->converged.size());
+    absl::StrAppend(&outcomes.emplace_back(), Describe(result.run->request),
+                    result.run->converged.size());
     for (const Difference& difference : result.differences) outcomes.back() += LineOf(difference);
   }
   return outcomes;
@@ -666,7 +655,7 @@ TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
   CampaignIn(options).set_upgrade_from("renamed");
   Explore(options);
   ASSERT_EQ(Bugs().size(), 1u);
-  EXPECT_THAT(Bugs()[0][0].crash_text, HasSubstr("create Job default/b"));
+  EXPECT_THAT(Describe(Bugs()[0].request.faults.at(0)), HasSubstr("create Job default/b"));
   CampaignIn(options).set_upgrade_from("exits");
   EXPECT_TRUE(absl::StartsWith(BeginOnce(options).message(), "upgrade-from: "));
 }

@@ -20,6 +20,8 @@
 //   noisy            is correct but not deterministic, and its first fault misses
 //   many             is correct, and first creates five numbered ConfigMaps
 //   second-crash     after a crash, makes an extra write after which it cannot recover
+//   sturdy           is correct, and sets a phase for a moment after a lost request or an outage
+//   fragile          is the same, but never becomes idle if it finds that phase when it starts
 //   phases           omits a ConfigMap after a crash in its first phase
 //   phases-worse     also deletes it after a crash in its second phase
 //   tidy             deletes the ConfigMap of `phases`
@@ -51,7 +53,6 @@
 // With the second argument "silent", the Task has no condition, and all expectations are met. Any
 // other second argument is reported as a panic in the controller's output.
 
-#include <fnmatch.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -59,6 +60,8 @@
 #include <fstream>
 #include <iostream>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,6 +71,7 @@
 #include "google/protobuf/util/json_util.h"
 #include "nlohmann/json.hpp"
 #include "try/testing/fake_facts.h"
+#include "try/testing/fake_injector.h"
 
 namespace try_::protocol {
 namespace {
@@ -129,60 +133,126 @@ void Respond(const Response& response) {
   std::cout << line << std::endl;  // NOLINT(standard-output)
 }
 
+bool Kills(const Fault& fault) { return fault.action() == "crash" || fault.action() == "upgrade"; }
+
 class FakeRun {
  public:
-  FakeRun(const RunRequest& request, int steps, std::vector<std::string> expectations)
-      : variant_(request.command(0)),
-        error_(request.command_size() > 1 ? request.command(1) : ""),
-        fault_(request.fault()),
-        skips_versions_(request.skipped_versions() > 0),
+  // `request` must outlive the run. `snapshot` is the initial one.
+  FakeRun(const RunRequest& request, std::string snapshot, int steps,
+          std::vector<std::string> expectations)
+      : request_(request),
+        injector_(request, [this](const Fault& fault) { return MayBegin(fault); }),
         seed_(request.seed()),
         steps_(request.last_step() > 0 ? request.last_step() : steps),
         expectations_(std::move(expectations)),
-        snapshot_(request.snapshot()) {
-    Snapshot snapshot;
+        snapshot_(std::move(snapshot)),
+        is_old_(!request.old_command().empty()) {
+    Snapshot state;
     std::ifstream file("snapshots/" + snapshot_);
-    STOPGAP_CHECK(snapshot.ParseFromIstream(&file), snapshot_);
-    for (const auto& [key, name] : snapshot.objects()) {
+    STOPGAP_CHECK(state.ParseFromIstream(&file), snapshot_);
+    for (const auto& [key, name] : state.objects()) {
       objects_[key] = Json::parse(std::ifstream("objects/" + name));
     }
-    steps_done_ = snapshot.steps_done();
   }
 
   void Execute() {
-    if (variant_ == "exits") return End(Ended::EXITED);
-    if ((variant_ == "broken-sandbox" && fault_.action() == "lost-request") ||
-        (variant_ == "broken-oracle" && skips_versions_)) {
+    const bool loses_request =
+        std::ranges::contains(request_.faults(), "lost-request", &Fault::action);
+    if ((request_.command(0) == "broken-sandbox" && loses_request) ||
+        (request_.command(0) == "broken-oracle" && request_.skipped_versions() > 0)) {
       Response response;
       response.mutable_failed()->set_message("the disk is full");
       return Respond(response);
     }
-    const bool recovering = objects_.contains(kJob) && !HasStatus("job");
-    if (fault_.steps() > 0 && !fault_.trigger().has_write() && fault_.trigger().during().empty())
-      ApplySteps(fault_.steps());
-    Start();
-    if (recovering) Recover();
-    for (;;) {
-      while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
-      if ((HasTwoLeaks() || variant_ == "half-fixed") && fired_ &&
-          fault_.action() == "lost-response")
-        CreateAll("a", "retry");
-      if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
-      RestartJob();
-      const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
-      if (variant_ == "never-idle" || is_stuck) return End(Ended::TIMEOUT);
-      if (variant_ == "restless" || (variant_ == "gets-restless" && recovering))
-        return End(Ended::TIMEOUT);
-      if (IsTerminated()) return End(Ended::TERMINATED);
-      Converge();
-      if (steps_done_ == steps_) return End(Ended::FINISHED);
-      const bool missed = fault_.trigger().during() == "disconnected-watch" &&
-                          fault_.trigger().step() == steps_done_;
-      ApplySteps(missed ? fault_.steps() : 1);
-    }
+    std::optional<Ended::Reason> reason;
+    while (!reason) reason = RunProcess();
+    End(*reason);
   }
 
  private:
+  // Returns nothing if a fault stops the process.
+  std::optional<Ended::Reason> RunProcess() {
+    AddStart();
+    if (variant_ == "exits") return Ended::EXITED;
+    const bool recovering = objects_.contains(kJob) && !HasStatus("job");
+    const bool is_stuck = variant_ == "fragile"
+                              ? HasStatus("phase")
+                              : recovering && (variant_ == "stuck" || variant_ == "preempted");
+    while (Inject(starts_.size() == 1 ? Trigger::START : Trigger::AT_RESTART)) continue;
+    Start();
+    if (recovering) Recover();
+    while (!is_stopped_) {
+      Work();
+      if (is_stopped_) break;
+      if (variant_ == "never-idle" || is_stuck) return Ended::TIMEOUT;
+      if (variant_ == "restless" || (variant_ == "gets-restless" && recovering))
+        return Ended::TIMEOUT;
+      if (Inject(Trigger::WHILE_HELD_UP)) continue;
+      Converge();
+      if (is_stopped_ || Inject(Trigger::WHILE_IDLE)) continue;
+      if (Inject(Trigger::AFTER_CONVERGENCE) && Inject(Trigger::WHILE_HELD_UP)) continue;
+      if (steps_done_ == steps_) return Ended::FINISHED;
+      Act(injector_.At(Trigger::BEFORE_STEP, steps_done_ + 1));
+      ApplySteps(1);
+    }
+    return std::nullopt;
+  }
+
+  void AddStart() {
+    // The old version's variant is the last word of a shell command.
+    const std::string old = is_old_ ? request_.old_command(2) : "";
+    variant_ = is_old_ ? old.substr(old.rfind(' ') + 1) : request_.command(0);
+    error_ = !is_old_ && request_.command_size() > 1 ? request_.command(1) : "";
+    protocol::Start& start = starts_.emplace_back();
+    *start.mutable_position() = injector_.position();
+    start.set_snapshot(snapshot_);
+    start.set_old_version(is_old_);
+    start.set_log_lines(static_cast<uint32_t>(log_.size()));
+    start.set_ms(now_ms_);
+    injector_.CountStart();
+    is_stopped_ = must_retry_ = false;
+    actions_.clear();
+    order_ = 0;
+  }
+
+  bool MayBegin(const Fault& fault) const {
+    if (variant_ == "hindered" && fault.steps() > 0) return false;
+    const Trigger::Moment moment = fault.trigger().moment();
+    if (moment != Trigger::BEFORE_WRITE && moment != Trigger::AFTER_WRITE) return true;
+    if (variant_ == "misses" || variant_ == "hindered") return Kills(fault);
+    return variant_ != "noisy" || CountCall() > 0;
+  }
+
+  // Returns whether a fault begins at this moment.
+  bool Inject(Trigger::Moment moment) { return Act(injector_.At(moment, steps_done_)); }
+
+  // Has the effect of a fault that has just begun, apart from that on its write. Returns false for
+  // null.
+  bool Act(const Fault* fault) {
+    if (fault == nullptr) return false;
+    const std::string& action = fault->action();
+    actions_.insert(action);
+    is_stopped_ |= Kills(*fault) || action == "shutdown";
+    must_retry_ |= action == "lost-request" || action == "api-outage";
+    if (action == "upgrade") is_old_ = false;
+    if (action == "race") order_ = fault->order();
+    if (action == "api-outage") impact_.emplace().set_writes(injector_.position().writes());
+    if (action == "early-step") ApplySteps(fault->steps());
+    return true;
+  }
+
+  void Work() {
+    while (variant_ != "idle" && !HasStatus("job") && !is_stopped_) Reconcile();
+    if ((HasTwoLeaks() || variant_ == "half-fixed") && actions_.contains("lost-response"))
+      CreateAll("a", "retry");
+    if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
+    RestartJob();
+    while ((variant_ == "sturdy" || variant_ == "fragile") && std::exchange(must_retry_, false)) {
+      SetStatus("phase", "Retrying");
+      SetStatus("phase", nullptr);
+    }
+  }
+
   void End(Ended::Reason reason) {
     Response response;
     Ended& ended = *response.mutable_ended();
@@ -231,8 +301,9 @@ class FakeRun {
         error.mutable_first()->set_cause("ERROR \033[2Kleaked");
       }
     }
-    ended.set_fault_fired(HasFired());
-    if (variant_ == "hindered" && !HasFired()) ended.set_fault_obstacle("the road is closed");
+    if (impact_) *observed.mutable_impact() = *impact_;
+    ended.mutable_starts()->Assign(starts_.begin(), starts_.end());
+    injector_.Describe(variant_ == "hindered" ? "the road is closed" : "", ended);
     ended.add_watched("/Job");
     if (variant_ == "cached") {
       for (const char* kind : {"/Pod", "/Task"}) ended.add_stale_readable(kind);
@@ -250,19 +321,12 @@ class FakeRun {
     return objects_.at(kTask).value("status", Json::object()).contains(field);
   }
   int SeenSteps() const { return objects_.at(kTask).value("/status/seen"_json_pointer, 0); }
-  bool HasFired() const {
-    if (variant_ == "hindered" && fault_.steps() > 0) return false;
-    const bool is_due =
-        steps_done_ > fault_.trigger().step() || fault_.trigger().during() != "disconnected-watch";
-    return fired_ || (!AimsAtWrite() && is_due);
-  }
   bool HasStacks() const { return variant_ == "two-callers" || variant_ == "moved-lines"; }
   bool HasTwoLeaks() const { return variant_ == "two-leaks" || HasStacks(); }
-  bool IsTerminated() const { return fired_ && fault_.action() == "shutdown"; }
 
   // Retries the write until it receives a response.
   void Store(const std::string& verb, const std::string& key, const Json& object) {
-    while (!IsTerminated() && !Write(verb, object["kind"], key, object)) continue;
+    while (!is_stopped_ && !Write(verb, object["kind"], key, object)) continue;
   }
 
   // A null value removes the field.
@@ -292,11 +356,12 @@ class FakeRun {
     if (variant_.ends_with("counter")) {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
+    if (variant_ == "sturdy" && HasStatus("phase")) SetStatus("phase", nullptr);
     if (variant_.starts_with("phases")) GoThroughPhases();
     if (variant_ == "tidy" && objects_.contains("/copy"))
       Store("delete", "/copy", Json(objects_["/copy"]));
     if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) CreateAll("a");
-    if (variant_ == "racy" && fault_.order() == 2) CreateAll("a");
+    if (variant_ == "racy" && order_ == 2) CreateAll("a");
     if (variant_ == "noisy") log_.push_back("read " + UniqueId());
     for (char n = '1'; variant_ == "many" && n <= '5'; ++n) {
       if (!objects_.contains({'/', n})) Store("create", {'/', n}, NewObject("ConfigMap", {n}, {}));
@@ -352,9 +417,9 @@ class FakeRun {
       if (is_random) job["metadata"]["generateName"] = "a-";
       if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
       if (variant_ == "random-choice")
-        job["spec"]["zone"] = seed_ % 4 == 3 || fault_.action() == "lost-request" ? "b" : "a";
+        job["spec"]["zone"] = seed_ % 4 == 3 || actions_.contains("lost-request") ? "b" : "a";
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
-      if (!Write("create", "Job", "/job/" + name, job) || IsTerminated()) return;
+      if (!Write("create", "Job", "/job/" + name, job) || is_stopped_) return;
     }
     if (variant_ == "status-rejected") Write("update", "Status", kTask, task);
     if (variant_ == "repetitive") {
@@ -366,7 +431,7 @@ class FakeRun {
   }
 
   void RestartJob() {
-    while (variant_ == "restarting" && !IsTerminated() &&
+    while (variant_ == "restarting" && !is_stopped_ &&
            objects_[kJob]["spec"] != objects_[kTask]["spec"]) {
       Json job = objects_[kJob];
       job["spec"] = objects_[kTask]["spec"];
@@ -389,20 +454,10 @@ class FakeRun {
     }
   }
 
-  bool AimsAtWrite() const { return fault_.trigger().has_write() && fault_.snapshot().empty(); }
-
-  bool Hits(const WriteRecord& write) {
-    const WriteTarget& target = fault_.trigger().write();
-    const bool can_hit = AimsAtWrite() && variant_ != "misses" && variant_ != "hindered";
-    return can_hit && write.changed() && write.verb() == target.verb() &&
-           write.kind() == target.kind() && write.step() == target.step() &&
-           fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0 &&
-           ++matches_ == target.occurrence() && (variant_ != "noisy" || CountCall() > 0);
-  }
-
   // Returns whether the controller receives a response.
   bool Write(const std::string& verb, const std::string& kind, const std::string& key,
              const Json& object) {
+    if (is_stopped_) return false;
     log_.push_back("about to " + verb + " " + kind);
     WriteRecord write = NewWrite(verb, kind, object);
     for (const char* function : {"apply", caller_}) {
@@ -420,19 +475,17 @@ class FakeRun {
     if (verb == "delete") after.erase(key);
     if (key == kTask) after[key]["spec"] = objects_[kTask]["spec"];  // It writes only the status.
     write.set_changed(write.code() == 200 && after != objects_);
-    write.set_faulted(Hits(write));
-    fired_ = fired_ || write.faulted();
-    const bool fails = fault_.action() == "lost-request" || fault_.action() == "rejected-write";
-    if (write.faulted() && fails) return false;
-    if (write.faulted() && fault_.trigger().during() == "lost-request") {
-      ApplySteps(fault_.steps());
+    const Fault* before = injector_.BeforeWrite(write);
+    write.set_faulted(Act(before));
+    if (write.faulted() &&
+        (before->action() == "lost-request" || before->action() == "rejected-write")) {
+      Inject(Trigger::WHILE_HELD_UP);
       return false;
     }
     if (write.changed()) objects_ = after;
     write.set_cluster_pending(verb == "create");
-    Report(write);
-    if (write.faulted() && fault_.action() == "early-step") ApplySteps(fault_.steps());
-    return !write.faulted() || fault_.action() != "lost-response";
+    const Fault* later = Report(write);
+    return later == nullptr || later->action() != "lost-response";
   }
 
   WriteRecord NewWrite(const std::string& verb, const std::string& kind, const Json& object) const {
@@ -450,8 +503,10 @@ class FakeRun {
     return write;
   }
 
-  void Report(WriteRecord write) {
-    ++records_;
+  // Returns the fault that begins after the write, or null.
+  const Fault* Report(WriteRecord write) {
+    const Fault* fault = injector_.AfterWrite(write);
+    if (fault != nullptr && !Kills(*fault)) write.set_faulted(true);
     if (write.by() == WriteRecord::CONTROLLER) write.set_number(++writes_);
     snapshot_ = Save(objects_, steps_done_);
     write.set_snapshot(snapshot_);
@@ -460,6 +515,8 @@ class FakeRun {
     Response response;
     *response.mutable_write() = write;
     Respond(response);
+    Act(fault);
+    return fault;
   }
 
   void Converge() {
@@ -470,6 +527,7 @@ class FakeRun {
       now_ms_ += point.delay_ms();
       SetStatus("phase", nullptr);
     }
+    if (is_stopped_) return;
     for (int i = 0; variant_ == "heartbeat" && i < 5; ++i) {
       WriteRecord write = NewWrite("update", "Task", objects_[kTask]);
       write.set_periodic(true);
@@ -477,15 +535,15 @@ class FakeRun {
     }
     point.set_snapshot(snapshot_);
     point.set_step(steps_done_);
-    point.set_writes(records_);
+    point.set_writes(injector_.position().writes());
+    injector_.CountPoint();
     log_.push_back("idle");
     point.set_log_lines(static_cast<uint32_t>(log_.size()));
     Respond(response);
   }
 
-  const std::string variant_, error_;
-  const Fault fault_;
-  const bool skips_versions_;
+  const RunRequest& request_;
+  FakeInjector injector_;
   const uint64_t seed_;
   const int steps_;
   const std::vector<std::string> expectations_;
@@ -494,12 +552,21 @@ class FakeRun {
   const char* caller_ = "reconcile";  // The outer frame of the next write.
   std::vector<std::string> log_;
   int steps_done_ = 0;
-  uint32_t writes_ = 0, records_ = 0, matches_ = 0;
+  uint32_t writes_ = 0;
   int64_t now_ms_ = 0;
-  bool fired_ = false;
+  std::vector<protocol::Start> starts_;
+  std::optional<Impact> impact_;
+  bool is_old_;
+
+  // These describe the current process.
+  std::string variant_, error_;
+  std::set<std::string> actions_;  // Of the faults that have begun.
+  uint32_t order_ = 0;
+  bool is_stopped_ = false, must_retry_ = false;
 };
 
-void Open(const OpenRequest& request) {
+// Returns the initial snapshot.
+std::string Open(const OpenRequest& request) {
   std::filesystem::current_path(request.directory());
   std::filesystem::create_directory("logs");
   std::filesystem::create_directory("objects");
@@ -513,6 +580,7 @@ void Open(const OpenRequest& request) {
   task["metadata"]["uid"] = "initial";  // Each sandbox must have the same initial snapshot.
   response.mutable_opened()->set_snapshot(Save({{kTask, task}}, 0));
   Respond(response);
+  return response.opened().snapshot();
 }
 
 // Like the real sandbox, refuses a campaign whose seed is not that of the first one.
@@ -526,6 +594,7 @@ bool AcceptsCampaign(const OpenRequest& request) {
 }
 
 void Serve() {
+  std::string snapshot;
   int steps = 0;
   std::vector<std::string> expectations;
   for (std::string line; std::getline(std::cin, line);) {
@@ -538,20 +607,17 @@ void Serve() {
         steps += !step.has_expect();
       const auto& expect = request.open().campaign().expect();
       expectations.assign(expect.begin(), expect.end());
-      Open(request.open());
+      snapshot = Open(request.open());
     }
     if (!request.has_run()) continue;
-    if (auto& command = *request.mutable_run()->mutable_command(); command[0] == "sh") {
-      command[0] = command[2].substr(command[2].rfind(' ') + 1);  // An old version.
-      command.DeleteSubrange(1, 2);
-    }
     if (request.run().without_controller()) {
       Response response;  // Nothing is achieved.
       response.mutable_ended()->set_reason(Ended::FINISHED);
+      response.mutable_ended()->add_starts()->set_snapshot(snapshot);
       Respond(response);
       continue;
     }
-    FakeRun(request.run(), steps, expectations).Execute();
+    FakeRun(request.run(), snapshot, steps, expectations).Execute();
   }
 }
 

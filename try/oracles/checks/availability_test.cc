@@ -9,6 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "try/faults/actions.h"
+#include "try/state/positions.h"
+#include "try/testing/fake_runs.h"
 
 namespace try_ {
 namespace {
@@ -35,6 +38,7 @@ class AvailabilityTest : public testing::Test {
 
   RunRecord RunOf(const std::vector<ReadyCounts>& steps, int32_t step = 0) {
     RunRecord run;
+    SetStart({}, "", run);
     for (const ReadyCounts& counts : steps) {
       for (const uint32_t ready : counts.dips) {
         WriteRecord& write = run.writes.emplace_back();
@@ -59,19 +63,16 @@ class AvailabilityTest : public testing::Test {
   }
 
   // Returns the first difference in words, or "".
-  std::string Finding(const History& history) {
-    const Differences all = CheckAvailability(history, reference_, snapshots_);
+  std::string Finding(const RunRecord& run, const RunRecord* old_version = nullptr) {
+    const Differences all = CheckAvailability(run, reference_, snapshots_, old_version);
     return all.empty() ? "" : absl::StrCat(TitleOf(all[0].object), " ", Describe(all[0]));
   }
-  std::string Finding(const RunRecord& run) { return Finding({WholeRun({}, run)}); }
 
   // The upgrade follows the old version's first convergence point.
-  std::string FindingAfterUpgrade(const RunRecord& old, const RunRecord& next) {
-    Segment before = WholeRun({.snapshot = "", .old_version = true}, old);
-    before.crashed = true;
-    before.converged = 1;
-    before.writes = old.converged[0].writes();
-    return Finding({before, WholeRun({}, next)});
+  std::string FindingAfterUpgrade(RunRecord old, const RunRecord& next) {
+    SetStart({.old_version = true}, "", old);
+    return Finding(Restarted(old, kUpgrade.At(WhileIdle(0)), PositionAfterPoint(old, 0), next),
+                   &old);
   }
 
   protocol::PodGroup group_;

@@ -8,6 +8,7 @@
 #include "try/oracles/json.h"
 #include "try/oracles/oracle.h"
 #include "try/testing/fake_facts.h"
+#include "try/testing/fake_runs.h"
 
 namespace try_::requirements_test {
 namespace {
@@ -245,9 +246,10 @@ class RequirementsTest : public testing::Test, public Runner {
       play(*one);
       one->Finish();
     }
-    Oracle oracle(reference.run, *this, snapshots_, {.start = reference.start});
-    const Verdict verdict = oracle.Check(
-        {WholeRun({.snapshot = cluster.start, .fault = fault}, cluster.run)}, {{fault}});
+    SetStart({}, reference.start, reference.run);
+    SetStart({.faults = {fault}}, cluster.start, cluster.run);
+    Oracle oracle(reference.run, *this, snapshots_, {});
+    const Verdict verdict = oracle.Check(cluster.run, {{fault}});
     unjudged_.clear();
     for (const Difference& one : verdict.unjudged) unjudged_.insert(TitleOf(one.object));
     std::string text;

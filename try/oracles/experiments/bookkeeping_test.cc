@@ -15,8 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "nlohmann/json.hpp"
+#include "try/faults/lists.h"
 #include "try/oracles/oracle.h"
 #include "try/testing/fake_facts.h"
+#include "try/testing/fake_runs.h"
 
 namespace try_ {
 namespace {
@@ -26,7 +28,9 @@ using nlohmann::json;
 // One process of a controller. It does all its work and then converges.
 struct Process {
   json objects;  // By kind. "external" is the external state.
-  RunRequest request;
+  Fault fault;
+  uint32_t seed;
+  bool is_first;
   std::string random;                // Differs with the seed, and between processes.
   std::function<void()> store = {};  // Makes a write of `objects`.
 
@@ -40,16 +44,16 @@ struct Process {
   }
   // How often its first write fails.
   uint32_t failures() const {
-    if (request.fault.action() == kRejectedWrite.name) return request.fault.max_rejections();
-    const bool fails_once = request.fault.action() == kLostRequest.name ||
-                            request.fault.action() == kEarlyStep.name;  // By a conflict.
+    if (fault.action() == kRejectedWrite.name) return fault.max_rejections();
+    const bool fails_once =
+        fault.action() == kLostRequest.name || fault.action() == kEarlyStep.name;  // By a conflict.
     return fails_once ? 1 : 0;
   }
   // The hosts that it sees, one state after the other.
   std::vector<std::string> views() const {
-    if (request.fault.action() == kDisconnectedWatch.name) return {"a", "a b c"};
-    if (request.fault.action() == kStaleState.name) return {"a b", "a b c"};
-    if (request.fault.action() == kDowntime.name) return {"a b c"};
+    if (fault.action() == kDisconnectedWatch.name) return {"a", "a b c"};
+    if (fault.action() == kStaleState.name) return {"a b", "a b c"};
+    if (fault.action() == kDowntime.name) return {"a b c"};
     return {"a", "a b", "a b c"};
   }
 };
@@ -60,13 +64,27 @@ class BookkeepingTest : public testing::Test, public Runner {
 
   void Prefetch(const RunRequest&, uint32_t) override {}
   const RunRecord* Run(const RunRequest& request) override {
-    const auto [entry, is_new] = runs_.try_emplace(request);
-    RunRecord& run = entry->second;
-    if (!is_new) return &run;
-    run = {.end = RunRecord::End::kConverged, .snapshot = request.snapshot};
-    Process process = {.objects = states_.at(request.snapshot),
-                       .request = request,
-                       .random = absl::StrCat("r", 1000 + request.seed, "x", request.snapshot)};
+    if (const auto known = runs_.find(request); known != runs_.end()) return &known->second;
+    const auto stop = std::ranges::find_last_if(request.faults, IsCrash);
+    if (stop.empty()) return &(runs_[request] = RunProcess(request, start_));
+    RunRequest before = request, after = request;
+    before.faults.assign(request.faults.begin(), stop.begin());
+    after.faults.assign(stop.begin() + 1, stop.end());
+    const RunRecord& first = *Run(before);
+    const Position crash =
+        FurtherPositionOf(stop.front().trigger(), first, TargetsOf(first, snapshots_)).value();
+    const RunRecord next = RunProcess(after, StateAt(first, crash));
+    return &(runs_[request] = Restarted(first, stop.front(), crash, next));
+  }
+
+  RunRecord RunProcess(const RunRequest& request, const std::string& snapshot) {
+    RunRecord run = {.end = RunRecord::End::kConverged, .snapshot = snapshot};
+    SetStart(request, snapshot, run);
+    Process process = {.objects = states_.at(snapshot),
+                       .fault = FaultOfLastProcess(request),
+                       .seed = request.seed,
+                       .is_first = snapshot == start_,
+                       .random = absl::StrCat("r", 1000 + request.seed, "x", snapshot)};
     process.store = [&] {
       run.writes.emplace_back().set_snapshot(run.snapshot = Save(process.objects));
       run.writes.back().set_changed(true);
@@ -75,13 +93,13 @@ class BookkeepingTest : public testing::Test, public Runner {
       process.store();
       run.writes.back().set_by(WriteRecord::CLUSTER);
     };
-    if (request.fault.action() == kDowntime.name) let_cluster_write();
+    if (process.fault.action() == kDowntime.name) let_cluster_write();
     controller_(process);
     if (run.writes.empty()) let_cluster_write();
     run.converged.emplace_back().set_snapshot(run.snapshot);
     run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
     if (process.objects.contains("Panic")) run.observations.add_panics("panic: a");
-    return &run;
+    return run;
   }
 
   std::string Save(const json& objects) {
@@ -109,38 +127,31 @@ class BookkeepingTest : public testing::Test, public Runner {
     controller_ = std::move(controller);
     start_ = Save({{"App", {{"spec", {{"size", 3}}}}}});
     snapshots_.SetMask({});
-    oracle_.emplace(*Run({.snapshot = start_}), *this, snapshots_, OracleOptions{start_});
+    oracle_.reset();
+    runs_.clear();
+    oracle_.emplace(*Run({}), *this, snapshots_, OracleOptions{});
     WriteTarget creation;
     creation.set_verb("create");
     creation.set_occurrence(1);
     oracle_->bookkeeping().set_targets({creation});
-    oracle_->bookkeeping().set_lagging_runs(
-        {{.snapshot = start_, .fault = kDisconnectedWatch.At(AtStart())}});
+    oracle_->bookkeeping().set_lagging_runs({{.faults = {kDisconnectedWatch.At(AtStart())}}});
   }
 
   // These return "pass", "warning" or "bug".
-  std::string VerdictOf(const History& history) {
-    const Differences differences = oracle_->Check(history, {}).differences;
+  std::string VerdictOf(const RunRequest& request) {
+    const Differences differences = oracle_->Check(*Run(request), {}).differences;
     if (differences.empty()) return "pass";
     return HasError(differences) ? "bug" : "warning";
   }
   std::string After(const FaultAction& action, uint32_t seed = 0) {
-    const RunRequest request = {.snapshot = start_, .fault = action.At(AtStart()), .seed = seed};
-    return VerdictOf({WholeRun(request, *Run(request))});
+    return VerdictOf({.faults = {action.At(AtStart())}, .seed = seed});
   }
   // The crash follows this number of writes; by default it comes at convergence.
   std::string AfterCrash(size_t writes = 0, const FaultAction& action = ActionOf(Fault())) {
-    Fault fault = action.At(AtStart());
-    fault.set_snapshot(start_);
-    Segment first = WholeRun({.snapshot = start_}, *Run({.snapshot = start_}));
-    first.crashed = true;
-    if (writes > 0) {
-      first.writes = writes;
-      first.converged = 0;
-      first.snapshot = first.record->writes.at(writes - 1).snapshot();
-    }
-    const RunRequest request = {.snapshot = first.snapshot, .fault = fault};
-    return VerdictOf({first, WholeRun(request, *Run(request))});
+    Faults faults = {kCrash.At(
+        writes == 0 ? WhileIdle(0) : AfterWrite(TargetAt(*Run({}), writes - 1, snapshots_)))};
+    if (&action != &ActionOf(Fault())) faults.push_back(action.At(AtRestart()));
+    return VerdictOf({.faults = faults});
   }
 
   const std::string directory_ = testing::TempDir() + "/bookkeeping";
@@ -224,7 +235,7 @@ TEST_F(BookkeepingTest, TheLastFailureMayStayButNoResultOfIt) {
     Given([=](Process& process) {
       process.At("/App/status/message") = "fine";
       if (process.failures() > 0)
-        process.At(pointer) = of(absl::StrCat("HTTP ", process.request.fault.code()));
+        process.At(pointer) = of(absl::StrCat("HTTP ", process.fault.code()));
       process.store();
     });
     return After(kLostRequest);
@@ -273,7 +284,7 @@ TEST_F(BookkeepingTest, AnIdentifierMustNotLeaveItsCopyOrChangeAfterAnError) {
   });
   EXPECT_EQ(AfterCrash(), "bug");
   Given([](Process& process) {
-    const bool has_failed = process.request.fault.action() == kFailedRead.name;
+    const bool has_failed = process.fault.action() == kFailedRead.name;
     if (has_failed || process.At("/App/status/id").is_null())
       process.Set("/App/status/id", process.random);
   });
@@ -310,7 +321,7 @@ TEST_F(BookkeepingTest, AVersionAndItsCopyMayBeHigherOrLower) {
 
 TEST_F(BookkeepingTest, AVersionMayBePartOfAFile) {
   Given([&](Process& process) {
-    int version = process.request.snapshot == start_ ? 0 : 3;
+    int version = process.is_first ? 0 : 3;
     for (const std::string& hosts : process.views())
       process.Set("/ConfigMap/data/file", absl::StrCat("port=1\nversion=", ++version, "\n", hosts));
   });
@@ -318,7 +329,7 @@ TEST_F(BookkeepingTest, AVersionMayBePartOfAFile) {
 }
 
 TEST_F(BookkeepingTest, AVersionMustRiseWithEachChangeAndOnlyThen) {
-  Given([&](Process& process) { PublishViews(process, process.request.snapshot != start_); });
+  Given([&](Process& process) { PublishViews(process, !process.is_first); });
   EXPECT_EQ(AfterCrash(2), "bug");
   Given([](Process& process) {
     PublishViews(process);
@@ -332,8 +343,7 @@ TEST_F(BookkeepingTest, AVersionMustRiseWithEachChangeAndOnlyThen) {
 TEST_F(BookkeepingTest, TheCopyOfAVersionMustBeCurrent) {
   Given([](Process& process) {
     PublishViews(process);
-    if (process.request.fault.action() == kStaleState.name)
-      process.Set("/App/status/version", "v2");
+    if (process.fault.action() == kStaleState.name) process.Set("/App/status/version", "v2");
   });
   EXPECT_EQ(AfterCrash(0, kStaleState), "bug");
 }
@@ -387,10 +397,10 @@ TEST_F(BookkeepingTest, AVersionMaySkipWhatHappenedDuringADowntime) {
 
 TEST_F(BookkeepingTest, ADowntimeMayMissOnlyANumberThatARaceChanges) {
   const auto given = [&](const json& usual, const json& in_race) {
-    Given([=, this](Process& process) {
-      if (process.request.snapshot != start_) return;  // The Job's Pods have ended.
+    Given([=](Process& process) {
+      if (!process.is_first) return;  // The Job's Pods have ended.
       process.Set("/Job/spec/a", 1);
-      process.Set("/App/status/seen", process.request.fault.order() == 1 ? in_race : usual);
+      process.Set("/App/status/seen", process.fault.order() == 1 ? in_race : usual);
     });
   };
   given(5, 4);
@@ -405,7 +415,7 @@ TEST_F(BookkeepingTest, ADowntimeMayMissOnlyANumberThatARaceChanges) {
 TEST_F(BookkeepingTest, ANumberThatOnlyADowntimeLeavesIsNoVersion) {
   Given([](Process& process) {
     process.Set("/Job/spec/a", 1);
-    if (process.request.fault.action() == kDowntime.name) process.Set("/App/status/failed", 1);
+    if (process.fault.action() == kDowntime.name) process.Set("/App/status/failed", 1);
   });
   EXPECT_EQ(AfterCrash(1, kDowntime), "bug");
 }
@@ -423,7 +433,7 @@ TEST_F(BookkeepingTest, AReplacedMemberMustNotStayInItsList) {
     return json{{"ip", ip}, {"at", "2026-01-01T00:00:00Z"}};
   };
   Given([&](Process& process) {
-    if (process.request.snapshot == start_) {
+    if (process.is_first) {
       process.Set("/App/status/members", json::array({member("old")}));
       process.Set("/App/status/members", json::array({member("new")}));
     } else {
@@ -437,7 +447,7 @@ TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
   constexpr uint32_t kUnlucky = 50;
   for (const std::string wrong : {"b,a", "a,a"}) {
     Given([&](Process& process) {
-      process.Set("/ConfigMap/data/hosts", process.request.seed == kUnlucky ? wrong : "a,b");
+      process.Set("/ConfigMap/data/hosts", process.seed == kUnlucky ? wrong : "a,b");
     });
     EXPECT_EQ(After(kLostRequest, kUnlucky), wrong == "b,a" ? "warning" : "bug");
   }
@@ -450,7 +460,7 @@ TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
 TEST_F(BookkeepingTest, ARandomOrderIsNoFreshValue) {
   Given([&](Process& process) {
     std::vector<std::string> hosts = {"a", "b", "c", "d"};
-    const uint32_t first = process.request.seed + (process.request.snapshot == start_ ? 0 : 1);
+    const uint32_t first = process.seed + (process.is_first ? 0 : 1);
     std::rotate(hosts.begin(), hosts.begin() + first % hosts.size(), hosts.end());
     process.Set("/ConfigMap/data/hosts", absl::StrJoin(hosts, ","));
   });

@@ -89,7 +89,7 @@ TEST(InjectedFaultTest, AShutdownIsAlsoACrashButAnUpgradeIsNot) {
   EXPECT_TRUE(Fits("{kind: [crash]}", {shutdown}));
   EXPECT_TRUE(Fits("{kind: [shutdown]}", {shutdown}));
   EXPECT_FALSE(Fits("{kind: [shutdown, upgrade]}", {crash}));
-  EXPECT_FALSE(Fits("{kind: [crash]}", {{.fault = crash.fault, .is_upgrade = true}}));
+  EXPECT_FALSE(Fits("{kind: [crash]}", {{kUpgrade.At(AtStart())}}));
 }
 
 TEST(InjectedFaultTest, AllKeysMustFitOneFault) {

@@ -130,10 +130,8 @@ Action ResultUnder(const std::vector<config::Rule>& rules, const RuleExample& ex
   if (kinds.first == "external") one.object = ExternalState();
   if (!kinds.second.empty()) one.owner = ObjectNamed(kinds.second, "shop", "a");
   Circumstances around;
-  for (const absl::string_view name : absl::StrSplit(example.faults, ',')) {
-    const bool is_upgrade = name == "upgrade";
-    around.faults.push_back({(is_upgrade ? kCrash : *FindAction(name)).At(AtStart()), is_upgrade});
-  }
+  for (const absl::string_view name : absl::StrSplit(example.faults, ','))
+    around.faults.push_back({FindAction(name)->At(AtStart())});
   for (const config::Rule& rule : rules) {
     if (Matches(rule.match(), one, around)) return ActionOf(rule);
   }
