@@ -78,13 +78,14 @@ const FaultAction& ActionOf(const Fault& fault) {
   return *action;
 }
 
-std::string MissingPartOf(const Fault& fault) {
+std::string MissingPartOf(const Fault& fault, bool is_holder) {
   const FaultAction& action = ActionOf(fault);
   const Trigger::Moment moment = fault.trigger().moment();
   const bool is_at_write = moment == Trigger::BEFORE_WRITE || moment == Trigger::AFTER_WRITE;
   const bool acts_on_write = action.fails_write || action.edits_children;
   if (acts_on_write && !is_at_write) return "moment BEFORE_WRITE or AFTER_WRITE";
-  const std::string text = TemplateOf(fault);
+  const std::string text =
+      is_holder && action.with_step != nullptr ? action.with_step : TemplateOf(fault);
   if (absl::StrContains(text, "$pod") && fault.pod().empty()) return "pod";
   if (absl::StrContains(text, "$container") && fault.container().empty()) return "container";
   if (absl::StrContains(text, "$kind") && fault.group_kind().empty()) return "group_kind";

@@ -111,8 +111,9 @@ const FaultAction& ActionOf(const Fault& fault);
 size_t RankOf(absl::string_view name);
 
 // Returns a part that the fault's action needs and the fault lacks, such as "container", or "".
-// Only a fault from an edited schedule can lack one.
-std::string MissingPartOf(const Fault& fault);
+// Only a fault from an edited schedule can lack one. `is_holder` says that an early step follows
+// WHILE_HELD_UP. Such a fault needs only the parts that `with_step` names.
+std::string MissingPartOf(const Fault& fault, bool is_holder = false);
 
 // The description of a fault. Those that differ only in `detail` can share a line of a report.
 struct Clause {

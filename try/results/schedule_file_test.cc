@@ -184,6 +184,15 @@ TEST(ScheduleFileTest, NamesTheLineOfAFaultThatDoesNotFitTheOnesBeforeIt) {
   EXPECT_EQ(ProblemOfFaults({lost, downtime}, /*is_regression=*/true), "f:3: " + needs_stop);
 }
 
+TEST(ScheduleFileTest, OnlyAHolderMayDisconnectAllWatches) {
+  const std::string all = "action: 'disconnected-watch' trigger { moment: AFTER_CONVERGENCE }";
+  const std::string step = "action: 'early-step' trigger { moment: WHILE_HELD_UP }";
+  EXPECT_EQ(ProblemOfFaults({all, step}), "");
+  EXPECT_EQ(ProblemOfFaults({all}), "f:5: expected the group_kind for disconnected-watch");
+  EXPECT_EQ(ProblemOfFaults({"action: 'delayed-watch'", step}),
+            "f:5: expected the group_kind for delayed-watch");
+}
+
 TEST(ScheduleFileTest, NeedsARunAndSoDoesEachTrigger) {
   const auto problem = [](const char* fields) {
     const std::string text = absl::StrCat(kScheduleHeader, fields, "\nversion: 2\nsha256: 'a'\n");

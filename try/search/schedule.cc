@@ -79,7 +79,9 @@ absl::Status CheckScheduledFault(const schedule::Run& run, int index, size_t ste
   const Fault& fault = run.faults(index);
   if (FindAction(fault.action()) == nullptr)
     return absl::InvalidArgumentError("expected an action that the sandbox injects");
-  if (const std::string part = MissingPartOf(fault); !part.empty())
+  const bool is_holder = index + 1 < run.faults_size() &&
+                         run.faults(index + 1).trigger().moment() == Trigger::WHILE_HELD_UP;
+  if (const std::string part = MissingPartOf(fault, is_holder); !part.empty())
     return absl::InvalidArgumentError(absl::StrCat("expected the ", part, " for ", fault.action()));
   const bool has_known_steps = StepOf(fault) >= 0 && size_t{fault.steps()} + StepOf(fault) <= steps;
   if (!has_known_steps)
