@@ -46,6 +46,7 @@ TEST(TryFlagsTest, ExplainsInvalidInput) {
       {"try --horizon 1m --horizon 2m -- manager", "--horizon"},
       {"try --app-stub=x -- manager", "app-stub is a key of stopgap.yaml"},
       {"try --shard 1/2 --accept later", "excludes"},
+      {"try --swarm 5 --max-runs 5", "excludes"},
       {"try --horizon 0s -- manager", "from 1s"},
       {"record name", "expected a client"},
   };

@@ -85,6 +85,35 @@ TEST_F(TryShardsTest, MergedReportsAreThoseOfOneCampaign) {
   }
 }
 
+TEST_F(TryShardsTest, MergedWalksAreThoseOfOneCampaign) {
+  options_.walks = 8;
+  for (const std::string controller : {"sturdy", "stuck"}) {
+    const reports::Result whole = Run(controller);
+    EXPECT_EQ(whole.verdict(), controller == "stuck" ? "failed" : "passed");
+    const absl::StatusOr<reports::Result> merged = MergeShards(RunShards(controller, 2));
+    ASSERT_TRUE(merged.ok()) << merged.status();
+    EXPECT_EQ(reports::RenderTerminal(*merged), reports::RenderTerminal(whole));
+  }
+}
+
+TEST_F(TryShardsTest, ShardsMustHaveTheSameNumberOfWalks) {
+  options_.walks = 2;
+  const reports::Result first = Run("good", 1, 2);
+  options_.walks = 3;
+  EXPECT_THAT(ErrorOf({{"1.json", first}, {"2.json", Run("good", 2, 2)}}),
+              testing::HasSubstr("--swarm"));
+}
+
+TEST_F(TryShardsTest, WalksPassIfTheTimeBudgetEndsThemInOneShard) {
+  options_.walks = 8;
+  const reports::Result first = Run("good", 1, 2);
+  options_.on.is_out_of_time = [left = 4]() mutable { return left-- <= 0; };
+  const reports::Result merged =
+      MergeShards({{"1.json", first}, {"2.json", Run("good", 2, 2)}}).value();
+  EXPECT_EQ(merged.verdict(), "passed");
+  EXPECT_THAT(merged.headline(), testing::HasSubstr("the time budget has ended them"));
+}
+
 TEST_F(TryShardsTest, WorkloadsShareAFindingAndTheGravestComesFirst) {
   std::vector<reports::Result> workloads = {Run("racy"), Run("random-name"), Run("random-name")};
   for (size_t i = 0; i < workloads.size(); ++i) workloads[i].set_workload(absl::StrCat(i));

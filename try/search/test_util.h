@@ -26,6 +26,7 @@ struct FakeListener final : Listener {
 
 struct FakeOptions : SearchOptions {
   std::optional<size_t> runs_max = {};
+  uint32_t walks = 0;  // If there are any, they replace the plan.
   FakeListener on = {};
 };
 
@@ -54,7 +55,10 @@ inline FakeOptions WithFake(const std::vector<std::string>& command, const std::
 // The phases of one workload, and their values so far.
 struct FakeSearch {
   explicit FakeSearch(const FakeOptions& options)
-      : listener(options.on), session(WithListener(options)), runs_max(options.runs_max) {}
+      : listener(options.on),
+        session(WithListener(options)),
+        runs_max(options.runs_max),
+        walks(options.walks) {}
 
   SearchOptions WithListener(SearchOptions options) {
     options.listener = &listener;
@@ -72,7 +76,8 @@ struct FakeSearch {
   Executor Queued() {
     Executor executor(Plan(reference, session), reference, session);
     const Plan& plan = executor.plan();
-    executor.Queue(SelectRuns(plan, OrderAlone(plan, runs_max), reference, session));
+    executor.Queue(walks > 0 ? SelectWalks(walks, 0, 1, session)
+                             : SelectRuns(plan, OrderAlone(plan, runs_max), reference, session));
     return executor;
   }
 
@@ -83,6 +88,7 @@ struct FakeSearch {
   FakeListener listener;
   Session session;
   std::optional<size_t> runs_max;
+  uint32_t walks;
   Reference reference;
   Exploration exploration;
 };
