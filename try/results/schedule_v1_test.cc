@@ -139,6 +139,12 @@ TEST(ScheduleV1Test, RejectsWhatVersion2Rejects) {
               testing::StartsWith("f:4: expected a field"));
 }
 
+TEST(ScheduleV1Test, KeepsATextThatIsNotUtf8) {
+  const auto schedule = Read(R"(harm: '\377' runs { fault { action: 'race' pod: '\377' } })");
+  ASSERT_TRUE(schedule.ok()) << schedule.status();
+  EXPECT_EQ(schedule->harm(), "\377");
+}
+
 std::vector<std::string> StoredFiles(const std::string& name) {
   std::vector<std::string> texts;
   for (const auto& release : std::filesystem::directory_iterator("tests/releases"))

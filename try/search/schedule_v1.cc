@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "google/protobuf/text_format.h"
 #include "try/faults/actions.h"
 
 namespace try_ {
@@ -11,11 +12,15 @@ namespace {
 
 using OldRuns = google::protobuf::RepeatedPtrField<schedule_v1::Run>;
 
-// Returns the message with the fields of `old`, which must have the same numbers and types.
+// Returns the message with the fields of `old`, which must have the same names and types. Unlike
+// the binary format, the text format takes a string with an escape that is not UTF-8.
 template <typename Message>
 Message WithFieldsOf(const google::protobuf::Message& old) {
+  using google::protobuf::TextFormat;
   Message message;
-  const bool is_parsed = message.ParseFromString(old.SerializeAsString());
+  std::string text;
+  const bool is_parsed =
+      TextFormat::PrintToString(old, &text) && TextFormat::ParseFromString(text, &message);
   STOPGAP_CHECK(is_parsed, "two versions of a schedule disagree on a field");
   return message;
 }
