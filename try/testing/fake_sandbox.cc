@@ -178,7 +178,7 @@ class FakeRun {
     const bool is_stuck = variant_ == "fragile"
                               ? HasStatus("phase")
                               : recovering && (variant_ == "stuck" || variant_ == "preempted");
-    while (Inject(starts_.size() == 1 ? Trigger::START : Trigger::AT_RESTART)) continue;
+    while (InjectAtStart()) continue;
     Start();
     if (recovering) Recover();
     while (!is_stopped_) {
@@ -225,6 +225,11 @@ class FakeRun {
 
   // Returns whether a fault begins at this moment.
   bool Inject(Trigger::Moment moment) { return Act(injector_.At(moment, steps_done_)); }
+
+  bool InjectAtStart() {
+    if (starts_.size() > 1) return Inject(Trigger::AT_RESTART);
+    return Inject(Trigger::START) || Act(injector_.At(Trigger::BEFORE_STEP, 0));
+  }
 
   // Has the effect of a fault that has just begun, apart from that on its write. Returns false for
   // null.
