@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -206,4 +207,22 @@ func TestAStubKeepsItsMemoryInACrash(t *testing.T) {
 		expectEqual(t, fmt.Sprint("log with real-time=", isRealTime), c.log(t, s), "1\n2\n")
 		expectEqual(t, "the state without a dump is hidden", c.load(t, s.ended.Snapshot).HiddenState != "", true)
 	}
+}
+
+func TestPostgreSQLAndPersistentFilesSurviveACrashInRealTime(t *testing.T) {
+	if _, err := exec.LookPath("psql"); err != nil {
+		t.Skip(err)
+	}
+	c := launchAlone(t)
+	bundle := strings.NewReplacer("KIND", "Deployment", "emptyDir: {}", "hostPath: {path: /data}").Replace(scratchOperator)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", bundle)}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{"bash"}}}, ServiceAccount: new("none"),
+		Postgres: &protocol.Postgres{Setup: new("CREATE TABLE a (n int)")}, RealTime: new(true), RealHorizon: new("5s"),
+	}})
+	const script = `echo started >>/tmp/log; sql() { psql -qAt -h 127.0.0.1 -U postgres -c "$1"; }
+		sql 'INSERT INTO a VALUES (1)'; echo $(sql 'SELECT count(*) FROM a') $(cat /tmp/log); `
+	insertion := &protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: "INSERT"}
+	s := finished(t, c.run(t, parseFaults(t, crashAfter(insertion)), "bash", "-c", script+hello+"sleep infinity"))
+	expectFired(t, "the crash", s, true)
+	expectEqual(t, "rows and lines", c.log(t, s), "2 started started\n")
 }
