@@ -2467,14 +2467,14 @@ func (x *SkippedInput) GetUnusable() bool {
 // The first command of its kind that the controller sends to a container in a step is an EXTERNAL
 // write with that group, the verb "send", and the command's first words as the subresource.
 // A "change" by SQL has PostgreSQL's command tag as the subresource, such as "CREATE ROLE".
-// Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that with
-// the verb "upgrade" and the kind "Controller".
+// Step.run is the user's write with the verb "run" and the kind "Client", and Step.upgrade that
+// with the verb "upgrade" and the kind "Controller".
 type WriteRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
 	By     WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
-	// The name of the built-in controller, if any. For a Pod's SQL commit, NAMESPACE/POD/CONTAINER, or
-	// NAMESPACE/POD if Campaign.pod_stub has sent it.
+	// The name of the built-in controller, if any. For a Pod's SQL commit, NAMESPACE/POD/CONTAINER,
+	// or NAMESPACE/POD if Campaign.pod_stub has sent it.
 	Actor        string `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
 	Verb         string `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"` // create, update, patch, apply, delete, exec, send, run, kill or change.
 	Group        string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
@@ -5782,9 +5782,9 @@ func (x *Failure) GetSnapshot() string {
 	return ""
 }
 
-// The cluster and the external state at one moment. It is stored in binary format as snapshots/ID in the
-// directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest names
-// a file in objects/.
+// The cluster and the external state at one moment. It is stored in binary format as snapshots/ID
+// in the directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest
+// names a file in objects/, except `hidden_state` and OwnPod.files.
 type Snapshot struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Objects   map[string]string      `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // etcd key to the digest of the object's JSON.
