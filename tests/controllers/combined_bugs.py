@@ -43,6 +43,7 @@ def announces_repair(app):
         memory["failed"] = True
         raise
     set_status(app, phase="Ready")
+    memory.clear()
 
 
 @case()
@@ -87,7 +88,7 @@ def credits_new_image(app):
 def stamps_jobs(app):
     """Installs in three Jobs, which carry the generation and a digest of the one before.
 
-    Unless it is fixed, a Job whose predecessor has another generation gets a size of 0.
+    Unless it is fixed, the plan after a fetch of another generation gets a size of 0.
     """
     generation, previous = str(app["metadata"]["generation"]), None
     for task in ("fetch", "plan", "apply"):
@@ -95,7 +96,7 @@ def stamps_jobs(app):
         job = get("Job", name)
         if not job:
             earlier = variables_of(previous) if previous else {"GENERATION": generation}
-            is_confused = earlier["GENERATION"] != generation and not FIXED
+            is_confused = task == "plan" and earlier["GENERATION"] != generation and not FIXED
             job = run_job(app, name, GENERATION=generation, INPUT=digest(str(earlier) + generation),
                           SIZE="0" if is_confused else str(app["spec"]["size"]))
         if not job or not job["status"].get("succeeded"):

@@ -47,7 +47,8 @@ EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap
 UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}
 DURING_JOB = {
     "steps": [{**CHANGE["steps"][0], "when": "Job: object.status.?active.orValue(0) > 0"}],
-    "invariant": ['App: !has(object.status.migrated) || objects.exists(o, o.kind == "Job" && '
+    "invariant": ['App: !object.?status.migrated.hasValue() || objects.exists(o, '
+                  'o.kind == "Job" && '
                   "o.spec.template.spec.containers[0].image == object.status.migrated)"]}
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
 IN_POD = {"install": {"manifests": ["objects/operator.yaml"]}, "service-account": "none"}

@@ -1,7 +1,6 @@
 """Tests random walks, and the steps that do not wait or that replace the controller."""
 
 import json
-import re
 import subprocess
 
 import pytest
@@ -15,6 +14,7 @@ pytestmark = [
 
 OLD = {"upgrade-from": f"RELEASE=old {table.PYTHON} controller.py lists-releases"}
 HAS_CHILD = 'objects.exists(o, o.kind == "ConfigMap" && o.metadata.name == "settings")'
+EDIT, = table.CHANGE["steps"]
 TWO_ERRORS = table.only("lost-request", "crash", "race")
 # Their workloads have Jobs, failovers, finalizers, leaders, an external state and counters.
 CORRECT = ("job-twice-fixed", "fenced-primary-fixed", "cloud-leak-fixed", "deposed-leader-fixed",
@@ -60,7 +60,7 @@ def test_a_walk_finds_what_needs_two_faults_and_is_shrunk(stopgap, try_program, 
     assert run(try_program, *replay).returncode == 0
 
 
-def test_the_seed_selects_the_walks_and_shards_divide_them(stopgap, stopgap_program, tmp_path):
+def test_the_seed_selects_the_walks_and_shards_divide_them(stopgap, try_program, tmp_path):
     settings = table.campaign("counts-errors", TWO_ERRORS, variant="fixed")
     code, output, whole = stopgap("try", settings, "--swarm=4")
     assert code == 0 and "verdict: no bugs; only random walks" in output
@@ -69,7 +69,7 @@ def test_the_seed_selects_the_walks_and_shards_divide_them(stopgap, stopgap_prog
     for shard in (1, 2):
         assert stopgap("try", settings, "--swarm=4", f"--shard={shard}/2",
                        result=f"{shard}.json")[0] == 3
-    merged = run(stopgap_program, "merge", tmp_path / "1.json", tmp_path / "2.json",
+    merged = run(try_program, "merge", tmp_path / "1.json", tmp_path / "2.json",
                  "--schedule-dir", tmp_path, "--json", tmp_path / "merged.json")
     assert merged.returncode == 0
     assert names_in(json.loads((tmp_path / "merged.json").read_text())) == names_in(whole)
@@ -87,7 +87,8 @@ def test_a_time_budget_ends_the_walks(stopgap):
 def test_walks_pass_a_correct_controller(stopgap, name, pytestconfig):
     case = next(case for case in table.CASES if case.name == name)
     settings = [{key: one[key] for key in one if key != "faults"} for one in case.settings]
-    assert stopgap("try", settings, "--swarm=50", f"--seed={pytestconfig.getoption('seed')}")[0] == 0
+    seed = int(pytestconfig.getoption("seed")) % 10**9
+    assert stopgap("try", settings, "--swarm=50", f"--seed={seed}")[0] == 0
 
 
 @pytest.mark.parametrize(("policy", "remains"), [("orphan", True), ("foreground", False)])
@@ -106,10 +107,12 @@ def test_a_step_upgrades_the_controller(stopgap):
     assert any(name.endswith('after step 1"') for name in names_in(result))
 
 
-@pytest.mark.parametrize(("step", "code", "text"), [
-    ({"upgrade": True}, 2, "needs `upgrade-from`"),
-    ({"delete": "App/shop/main", "when": 'App: object.status.phase == "Gone"'}, 3, "never held"),
-    ({"delete": "App/shop/main", "when": "App: object.("}, 2, "when")])
-def test_a_step_that_cannot_be_applied_is_named(stopgap, step, code, text):
-    found, output, _ = stopgap("check", table.campaign("lists-releases", {"steps": [step]}))
-    assert found == code and re.search(text, output)
+@pytest.mark.parametrize(("steps", "code", "text"), [
+    ([{"upgrade": True}], 2, "needs `upgrade-from`"),
+    ([{**EDIT, "when": 'App: object.spec.size == 7'}], 3, "never held"),
+    ([{**EDIT, "when": "App: object.("}], 2, "when"),
+    ([{"expect": HAS_CHILD}, {**EDIT, "when": HAS_CHILD}], 2, "cannot follow `expect`"),
+    ([{"delete": "App/shop/main", "when": HAS_CHILD}], 2, "before the final deletions")])
+def test_a_step_that_cannot_be_applied_is_named(stopgap, steps, code, text):
+    found, output, _ = stopgap("check", table.campaign("lists-releases", {"steps": steps}))
+    assert found == code and text in output

@@ -321,9 +321,7 @@ class TestRecord:
             echo '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a", '$owners'}}' |
                 kubectl create -f -
             kubectl patch task backup --type=merge -p '{"metadata": {'"$owners"'}}'
-            echo '{"orphanDependents": true}' |
-                kubectl delete --raw /api/v1/namespaces/default/configmaps/owner -f - && exit 1
-            ! kubectl delete configmap owner --cascade=orphan""")
+            kubectl delete configmap owner --cascade=orphan""")
         project.expect("Secret: true", "Task: true")
         project.stopgap(0, "check", "--seed=2")
 

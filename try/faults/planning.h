@@ -113,9 +113,8 @@ std::vector<size_t> FirstOwnWrites(const PlanInput& input);
 // controller creates, that the user has not edited so far, and that lasts until convergence.
 std::vector<size_t> WritesToChildren(const PlanInput& input);
 
-// The commits to PostgreSQL that are made while a one-off Pod runs an image. Without --thorough,
-// the first and the last with each command tag in a step.
-std::vector<size_t> CommitsOfJobs(const PlanInput& input);
+// Those of the reference run's SampledWrites that are a Pod's commits to PostgreSQL.
+std::vector<size_t> CommitsOfPods(const PlanInput& input);
 
 // Keeps the first of `writes` for each verb, kind and subresource.
 std::vector<size_t> OncePerKind(const PlanInput& input, std::vector<size_t> writes);

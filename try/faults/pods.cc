@@ -121,6 +121,32 @@ bool SelectsImage(const std::string& value, const std::string& image, const Text
   return is_new_version && absl::StrContains(image, value);
 }
 
+struct RealContainer {
+  const Object* pod;
+  std::string name;
+};
+
+// Returns the containers of one-off Pods that run an image in `state`.
+std::vector<RealContainer> RunningWorkIn(const Snapshot& state, const PlanInput& input) {
+  const auto& images = input.reference.observations.real_images();
+  std::vector<RealContainer> running;
+  for (const auto& [subject, pod] : state.objects) {
+    if (subject.kind != "Pod" || pod->is_deleting || pod->Text("spec.restartPolicy") == "Always")
+      continue;
+    for (const auto& [path, value] : pod->fields) {
+      absl::string_view name = path;
+      const bool is_init = absl::ConsumePrefix(&name, "spec.initContainers[");
+      if (!(is_init || absl::ConsumePrefix(&name, "spec.containers[")) ||
+          !absl::ConsumeSuffix(&name, "].image") || !std::ranges::contains(images, value.text))
+        continue;
+      const char* statuses = is_init ? "initContainerStatuses" : "containerStatuses";
+      if (pod->Text(absl::StrCat("status.", statuses, "[", name, "].started")) == "true")
+        running.push_back({pod, std::string(name)});
+    }
+  }
+  return running;
+}
+
 }  // namespace
 
 Faults ForVictims(const Fault& fault, Victims victims,
@@ -242,26 +268,6 @@ Faults AtInitContainers(const FaultAction& action, const PlanInput& input) {
   return faults;
 }
 
-std::vector<RealContainer> RunningWorkIn(const Snapshot& state, const PlanInput& input) {
-  const auto& images = input.reference.observations.real_images();
-  std::vector<RealContainer> running;
-  for (const auto& [subject, pod] : state.objects) {
-    if (subject.kind != "Pod" || pod->is_deleting || pod->Text("spec.restartPolicy") == "Always")
-      continue;
-    for (const auto& [path, value] : pod->fields) {
-      absl::string_view name = path;
-      const bool is_init = absl::ConsumePrefix(&name, "spec.initContainers[");
-      if (!(is_init || absl::ConsumePrefix(&name, "spec.containers[")) ||
-          !absl::ConsumeSuffix(&name, "].image") || !std::ranges::contains(images, value.text))
-        continue;
-      const char* statuses = is_init ? "initContainerStatuses" : "containerStatuses";
-      if (pod->Text(absl::StrCat("status.", statuses, "[", name, "].started")) == "true")
-        running.push_back({pod, std::string(name)});
-    }
-  }
-  return running;
-}
-
 Faults AtRealWork(const FaultAction& action, const PlanInput& input) {
   if (input.reference.observations.real_images().empty()) return {};
   Faults faults;
@@ -279,10 +285,12 @@ Faults AtRealWork(const FaultAction& action, const PlanInput& input) {
         add(BeforeStep(write.step()), one);
     }
   }
-  for (const size_t i : CommitsOfJobs(input)) {
-    const Snapshot& state = input.snapshots.Get(input.reference.writes[i].snapshot());
-    for (const RealContainer& one : RunningWorkIn(state, input))
-      add(AfterWrite(input.targets[i]), one);
+  for (const size_t i : CommitsOfPods(input)) {
+    const WriteRecord& commit = input.reference.writes[i];
+    for (const RealContainer& one : RunningWorkIn(input.snapshots.Get(commit.snapshot()), input)) {
+      if (commit.actor().ends_with(absl::StrCat("/", one.pod->name, "/", one.name)))
+        add(AfterWrite(input.targets[i]), one);
+    }
   }
   return faults;
 }

@@ -54,7 +54,11 @@ class RunningWorkTest : public testing::Test {
     Write(WriteRecord::CLUSTER, "update").set_kind("Pod");
   }
 
-  void Commit(const char* tag) { Write(WriteRecord::EXTERNAL, "change").set_subresource(tag); }
+  void Commit(const char* tag, const char* sender = "shop/migrate/sql") {
+    WriteRecord& write = Write(WriteRecord::EXTERNAL, "change");
+    write.set_subresource(tag);
+    write.set_actor(sender);
+  }
 
   PlanInput Input() { return {options_, snapshots_, run_, TargetsOf(run_, snapshots_)}; }
 
@@ -68,22 +72,20 @@ class RunningWorkTest : public testing::Test {
       "spec": {"restartPolicy": "Never", "containers": [{"name": "sql", "image": "migrator"}]}})");
 };
 
-TEST_F(RunningWorkTest, ACommitCountsOnlyWhileTheContainerRuns) {
-  Commit("CREATE ROLE");
+TEST_F(RunningWorkTest, ACommitCountsOnlyForThePodThatSendsIt) {
   SetStarted(true);
-  Commit("CREATE TABLE");
-  for (const char* no_sql : {"", "volume", "emptyDir"}) Commit(no_sql);
-  SetStarted(false);
-  Commit("DROP ROLE");
-  EXPECT_THAT(CommitsOfJobs(Input()), ElementsAre(2));
+  Commit("CREATE ROLE", /*sender=*/"");
+  Commit("CREATE TABLE", "shop/other/sql");
+  EXPECT_THAT(CommitsOfPods(Input()), ElementsAre(2));
+  EXPECT_THAT(AtRealWork(kKilledContainer, Input()), testing::SizeIs(1));
 }
 
 TEST_F(RunningWorkTest, OnlyAThoroughSearchTakesEachOfSimilarCommits) {
   SetStarted(true);
   for (const char* tag : {"INSERT", "INSERT", "ALTER TABLE", "INSERT"}) Commit(tag);
-  EXPECT_THAT(CommitsOfJobs(Input()), ElementsAre(1, 3, 4));
+  EXPECT_THAT(CommitsOfPods(Input()), ElementsAre(1, 3, 4));
   options_.thorough = true;
-  EXPECT_THAT(CommitsOfJobs(Input()), ElementsAre(1, 2, 3, 4));
+  EXPECT_THAT(CommitsOfPods(Input()), ElementsAre(1, 2, 3, 4));
 }
 
 TEST_F(RunningWorkTest, AServerAStubAndATerminatingPodAreNoWork) {
@@ -95,7 +97,6 @@ TEST_F(RunningWorkTest, AServerAStubAndATerminatingPodAreNoWork) {
     pod_[nlohmann::json::json_pointer(path)] = value;
     SetStarted(true);
     Commit(path);
-    EXPECT_THAT(CommitsOfJobs(Input()), IsEmpty()) << path;
     EXPECT_THAT(AtRealWork(kKilledContainer, Input()), IsEmpty()) << path;
   }
 }
@@ -105,7 +106,7 @@ TEST_F(RunningWorkTest, AnInitContainerIsWorkToo) {
   pod_["spec"].erase("containers");
   SetStarted(true, "initContainerStatuses");
   Commit("INSERT");
-  EXPECT_THAT(CommitsOfJobs(Input()), ElementsAre(1));
+  EXPECT_THAT(AtRealWork(kKilledContainer, Input()), testing::SizeIs(2));
 }
 
 TEST_F(RunningWorkTest, KillsAContainerOnceWhileItRunsAndAfterEachCommit) {

@@ -1,6 +1,7 @@
 #include "try/search/session.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,26 @@
 #include "try/oracles/rules/rules.h"
 
 namespace try_ {
+
+namespace {
+
+// An expectation is evaluated at a convergence point, and none precedes a step with `when`.
+absl::Status CheckExpectationsAreReached(const config::Campaign& campaign) {
+  for (const auto& [before, step] : campaign.steps() | std::views::pairwise) {
+    if (before.has_expect() && step.has_when())
+      return absl::InvalidArgumentError("a step with `when` cannot follow `expect`, which waits");
+  }
+  const std::vector<config::Step> steps = config::ChangesOf(campaign);
+  const auto final_deletions =
+      std::ranges::find_if_not(steps | std::views::reverse, &config::Step::has_delete_).base();
+  if (campaign.expect().empty() || final_deletions == steps.end() || !final_deletions->has_when())
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the key `expect` applies before the final deletions, but their `when` does not wait for "
+      "that; use an `expect` step after them");
+}
+
+}  // namespace
 
 void QuotedRuns::Add(const RunResult& result) {
   last = result.run;
@@ -50,6 +71,7 @@ absl::Status Session::Open() {
   if (upgrades > 0 && !campaign().has_upgrade_from())
     return absl::InvalidArgumentError("a step with `upgrade` needs `upgrade-from`");
   if (upgrades > 1) return absl::InvalidArgumentError("only one step can have `upgrade`");
+  RETURN_IF_ERROR(CheckExpectationsAreReached(campaign()));
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   return absl::OkStatus();
 }

@@ -45,6 +45,7 @@ Walk::Walk(uint64_t seed, uint32_t number, const RunRecord& reference, const Pla
       random_(base::Hasher().Int(seed).Int(number).Finish().lo),
       actions_(planner.ActionsFor(reference)),
       length_(random_.Between(kFaultsMin, kFaultsMax)) {
+  for (const WriteRecord& write : reference.writes) usual_.insert(GroupOf(write));
   std::erase_if(actions_, IsExcusable);
   // Few actions meet each other more often. An action with more turns is left out less often.
   const int percent = random_.OneOf({10, 25, 50});
@@ -63,15 +64,17 @@ bool Walk::MayAdd(const FaultAction& action) const {
          !std::ranges::contains(request.faults, kEarlyStep.name, &Fault::action);
 }
 
-// Prefers a risky write, and a moment at which the controller still recovers from the last fault.
+// Prefers a risky write, one that only a recovery makes, and a moment soon after the last fault.
 uint64_t Walk::WeightOf(const RunRequest& request, const PlanInput& input) const {
   constexpr uint64_t kScale = 1024, kNearWrites = 4;
   const Trigger& trigger = request.faults.at(last_->request.faults.size()).trigger();
   const Position at = FurtherPositionOf(trigger, *last_, input.targets).value_or(Position());
-  const bool is_at_write = trigger.has_write() && trigger.moment() != Trigger::AT_RESTART;
-  const Risk risk = is_at_write && at.writes() > 0
-                        ? RiskOfWrite(*last_, at.writes() - 1, input.snapshots)
-                        : Risk::kMedium;
+  Risk risk = Risk::kMedium;
+  if (trigger.has_write() && trigger.moment() != Trigger::AT_RESTART && at.writes() > 0) {
+    const WriteRecord& write = last_->writes[at.writes() - 1];
+    const bool is_new = write.by() == WriteRecord::CONTROLLER && !usual_.contains(GroupOf(write));
+    risk = is_new ? Risk::kHighest : RiskOfWrite(*last_, at.writes() - 1, input.snapshots);
+  }
   const uint64_t weight = kScale << 2 * std::to_underlying(risk);
   if (last_->request.faults.empty()) return weight;
   const uint32_t from = AfterLastFault(*last_).writes();

@@ -42,6 +42,7 @@ class Walk {
   uint32_t number_;
   base::Random random_;
   std::vector<const FaultAction*> actions_;
+  Texts usual_;    // The groups of the reference run's writes.
   size_t length_;  // The number of faults with a moment of their own.
   size_t draws_ = 0;
 };

@@ -1,5 +1,5 @@
 // The user applies the next steps of the workload without waiting for the controller: while the
-// controller is down, just after one of its writes or a commit of its Jobs, or while another fault
+// controller is down, just after one of its writes or a Pod's SQL commit, or while another fault
 // holds it up.
 
 #include <optional>
@@ -44,7 +44,7 @@ void AddStepsAtWrites(const PlanInput& input, FaultLists& lists) {
     });
     if (next_deletes || input.options.thorough) AddSteps({}, AfterWrite(target), 2, input, lists);
   }
-  for (const size_t i : CommitsOfJobs(input))
+  for (const size_t i : CommitsOfPods(input))
     AddSteps({}, AfterWrite(input.targets[i]), 1, input, lists);
 }
 
