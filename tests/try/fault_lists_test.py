@@ -60,7 +60,8 @@ def test_a_walk_finds_what_needs_two_faults_and_is_shrunk(stopgap, try_program, 
     assert run(try_program, *replay).returncode == 0
 
 
-def test_the_seed_selects_the_walks_and_shards_divide_them(stopgap, try_program, tmp_path):
+def test_the_seed_selects_the_walks_and_shards_divide_them(
+        stopgap, stopgap_program, try_program, tmp_path, monkeypatch):
     settings = table.campaign("counts-errors", TWO_ERRORS, variant="fixed")
     code, output, whole = stopgap("try", settings, "--swarm=4")
     assert code == 0 and "verdict: no bugs; only random walks" in output
@@ -69,7 +70,8 @@ def test_the_seed_selects_the_walks_and_shards_divide_them(stopgap, try_program,
     for shard in (1, 2):
         assert stopgap("try", settings, "--swarm=4", f"--shard={shard}/2",
                        result=f"{shard}.json")[0] == 3
-    merged = run(try_program, "merge", tmp_path / "1.json", tmp_path / "2.json",
+    monkeypatch.setenv("STOPGAP_TRY", try_program)
+    merged = run(stopgap_program, "merge", tmp_path / "1.json", tmp_path / "2.json",
                  "--schedule-dir", tmp_path, "--json", tmp_path / "merged.json")
     assert merged.returncode == 0
     assert names_in(json.loads((tmp_path / "merged.json").read_text())) == names_in(whole)
