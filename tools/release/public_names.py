@@ -79,7 +79,7 @@ PROTOS = (
     ("stored field", "engine/*.proto", r".*"),
     ("stored field", "lifecycle/api/*.proto", r".*"),
     ("stored field", "reports/*.proto", r".*"),
-    ("stored field", "try/search/schedule.proto", r".*"),
+    ("stored field", "try/search/schedule*.proto", r".*"),
     ("stored field", "try/sandbox/sandbox.proto", r"(Fault|Trigger|WriteTarget)\b.*"),
 )
 COMMAND_LINES = ("cli/commands.cc", "gate/cli/flags.cc", "try/cli/flags.cc")
