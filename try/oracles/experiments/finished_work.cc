@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "try/oracles/checks/state.h"
 #include "try/oracles/experiments/permitted.h"
@@ -27,9 +28,13 @@ bool IsWork(const Object& object) {
   return object.is_one_off || (object.kind == "Pod" && object.owner && object.owner->kind == "Job");
 }
 
+bool HasSucceeded(const Object* work) {
+  return work->Text("status.phase") == "Succeeded" ||
+         work->Text("status.conditions[Complete].status") == "True";
+}
+
 bool HasEnded(const Object& work) {
-  return IsOneOf(work.Text("status.phase"), {"Succeeded", "Failed"}) ||
-         work.Text("status.conditions[Complete].status") == "True" ||
+  return HasSucceeded(&work) || work.Text("status.phase") == "Failed" ||
          work.Text("status.conditions[Failed].status") == "True";
 }
 
@@ -77,11 +82,23 @@ bool IsMixtureOf(const Texts& samples, const std::string& value) {
   return !words.empty() && explained.size() == words.size();
 }
 
+// Returns the members' fields, without regard to their order.
+std::multiset<std::string> ContentsOf(const Members& members) {
+  std::multiset<std::string> contents;
+  for (const Object* member : members) {
+    std::string text;
+    for (const auto& [path, value] : member->fields)
+      absl::StrAppend(&text, path, "=", value.text, "\n");
+    contents.insert(WithoutRanks(text));
+  }
+  return contents;
+}
+
 class WorkRecords {
  public:
-  WorkRecords(const Stage& stage, const std::vector<const RunRecord*>& orders,
+  WorkRecords(const RunRecord& run, const Stage& stage, const std::vector<const RunRecord*>& orders,
               SnapshotStore& snapshots)
-      : state_(*stage.state), step_(stage.last), orders_(orders), snapshots_(snapshots) {
+      : run_(run), state_(*stage.state), step_(stage.last), orders_(orders), snapshots_(snapshots) {
     for (const RunRecord* order : orders) {
       if (const Snapshot* end = StateAfter(step_, *order, snapshots)) ends_.push_back(end);
     }
@@ -89,8 +106,9 @@ class WorkRecords {
 
   bool Explains(const Difference& one) {
     using enum CheckKind;
-    if (ends_.size() < 2) return false;
     const Subject family = FamilyOf(one.object);
+    if (ends_.size() < 2)
+      return one.kind == kField && !ends_.empty() && HasOnlyChangedPlaces(family);
     if (one.kind == kCopy || one.kind == kShared) return ExplainsCopy(family, one.expected);
     if (one.kind == kMissing || one.kind == kExtra)
       return AreRecords(family) && HasPossibleSize(family);
@@ -98,11 +116,49 @@ class WorkRecords {
     const Object *found = state_.Find(one.object), *usual = ends_[0]->Find(one.object);
     if (found == nullptr || usual == nullptr) return false;
     const std::string value = ValueAt(*found, one.field);
-    if (AreRecords(family)) return IsMixtureOf(SamplesAt(family, one.field), value);
-    return IsInStatus(one) && NamesOtherRecord(value, ValueAt(*usual, one.field));
+    if (!AreRecords(family))
+      return IsInStatus(one) && NamesOtherRecord(value, ValueAt(*usual, one.field));
+    if (IsInStatus(one) && IsWork(*found) && !HasSucceeded(found) && MayFail(*found)) return true;
+    return IsMixtureOf(SamplesAt(family, one.field), value) && HasCommonValues(family, one.field);
   }
 
  private:
+  bool HasOnlyChangedPlaces(const Subject& family) const {
+    const Members members = MembersOf(family, state_);
+    return members.size() > 1 && ContentsOf(members) == ContentsOf(MembersOf(family, *ends_[0])) &&
+           !IsInUse(family, state_);
+  }
+
+  bool MayFail(const Object& work) const {
+    const auto successes_in = [&](const Snapshot* state) {
+      return std::ranges::count_if(MembersOf(work.family, *state), HasSucceeded);
+    };
+    const std::vector<const Object*> owners = state_.OwnersOf(work);
+    const Object& job = !owners.empty() && owners[0]->kind == "Job" ? *owners[0] : work;
+    const auto overtakes_it = [&](const WriteRecord& write) {
+      if (write.by() != WriteRecord::USER || write.snapshot().empty()) return false;
+      const Object* then = snapshots_.Get(write.snapshot()).FindUid(job.uid);
+      return then != nullptr && !HasEnded(*then);
+    };
+    return successes_in(&state_) >= std::ranges::min(ends_ | std::views::transform(successes_in)) &&
+           std::ranges::any_of(run_.writes, overtakes_it);
+  }
+
+  // Otherwise a Job could do the part of another, as by copying the same shard twice.
+  bool HasCommonValues(const Subject& family, const std::string& path) const {
+    const auto values_in = [&](const Snapshot& state) {
+      std::set<std::vector<std::string>> values;
+      for (const Object* member : MembersOf(family, state))
+        values.insert(WordsToCompare(ValueAt(*member, path), /*hides_digests=*/false));
+      return values;
+    };
+    const auto found = values_in(state_);
+    return std::ranges::all_of(values_in(*ends_[0]), [&](const std::vector<std::string>& value) {
+      const auto lacks_it = [&](const Snapshot* end) { return !values_in(*end).contains(value); };
+      return found.contains(value) || std::ranges::any_of(ends_, lacks_it);
+    });
+  }
+
   std::vector<size_t> SizesOf(const Subject& family) const {
     std::vector<size_t> sizes;
     for (const Snapshot* end : ends_) sizes.push_back(MembersOf(family, *end).size());
@@ -120,11 +176,8 @@ class WorkRecords {
   }
 
   bool DependsOnOrder(const Subject& family) const {
-    std::set<std::multiset<Fields>> contents;
-    for (const Snapshot* end : ends_) {
-      contents.insert(MembersOf(family, *end) | std::views::transform(&Object::fields) |
-                      std::ranges::to<std::multiset<Fields>>());
-    }
+    std::set<std::multiset<std::string>> contents;
+    for (const Snapshot* end : ends_) contents.insert(ContentsOf(MembersOf(family, *end)));
     return contents.size() > 1;
   }
 
@@ -205,6 +258,7 @@ class WorkRecords {
     });
   }
 
+  const RunRecord& run_;
   const Snapshot& state_;
   const int64_t step_;
   const std::vector<const RunRecord*>& orders_;
@@ -216,9 +270,10 @@ class WorkRecords {
 
 }  // namespace
 
-void MarkFinishedWork(const Stage& stage, const std::vector<const RunRecord*>& orders,
-                      SnapshotStore& snapshots, Differences& differences) {
-  WorkRecords records(stage, orders, snapshots);
+void MarkFinishedWork(const RunRecord& run, const Stage& stage,
+                      const std::vector<const RunRecord*>& orders, SnapshotStore& snapshots,
+                      Differences& differences) {
+  WorkRecords records(run, stage, orders, snapshots);
   for (Difference& one : differences) {
     if (records.Explains(one)) one.when.insert(Qualifier::kOtherPath);
   }
