@@ -90,7 +90,11 @@ std::optional<RunRequest> Walk::Next() {
     std::erase_if(left, [&](const auto* one) { return IsExcusable(one) || !MayAdd(*one); });
     while (!left.empty()) {
       std::vector<uint64_t> weights;
-      for (const FaultAction* action : left) weights.push_back(action->turns > 1 ? 2 : 1);
+      for (const FaultAction* action : left) {
+        const bool is_used =
+            std::ranges::contains(last_->request.faults, action->name, &Fault::action);
+        weights.push_back((action->turns > 1 ? 2 : 1) * (is_used ? 1 : 4));
+      }
       const auto action = left.begin() + Draw(weights, random_);
       std::vector<RunRequest> requests = ExtensionsBy(**action, input);
       left.erase(action);

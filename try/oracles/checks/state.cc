@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <ranges>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -243,9 +246,18 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
   const ValuesByPlace fresh = ValuesIn(state, &Content::symbols);
   ValuesByPlace decoded;
   for (const auto& [place, values] : fresh) decoded[place] = DecodingsOf(values);
+  // Few forms occur anywhere, and their first bytes tell so without a search.
+  absl::flat_hash_set<std::string_view> beginnings;
+  for (const std::string& text : decoded | std::views::values | std::views::join) {
+    for (size_t at = 0; at < text.size(); ++at)
+      beginnings.insert(std::string_view(text).substr(at, kEmbeddedBytes));
+  }
   for (const auto& [source, values] : fresh) {
     for (const std::string& value : values) {
-      const Texts forms = FormsAt(source, value, state);
+      Texts forms = FormsAt(source, value, state);
+      std::erase_if(forms, [&](std::string_view form) {
+        return !form.empty() && !beginnings.contains(form.substr(0, kEmbeddedBytes));
+      });
       for (const auto& [holder, texts] : decoded) {
         if (source != holder && HasCopy(forms, texts)) ++copies[{source, holder}];
       }
