@@ -44,7 +44,7 @@ class TestDependency:
         output = stopgap(0, "try", "needs_its_data", settings)
         assert "dependency is not compared" in output
         assert "no crash is placed between two calls" in output
-        stopgap(1, "try", "needs_its_data", settings | {"dependency-restore": "true"})
+        stopgap(0, "try", "needs_its_data", settings | {"dependency-restore": "true"})
 
     def test_an_exit_during_a_run_is_an_error(self, stopgap):
         output = stopgap(2, "try", "gives_advice", {"dependency": "sleep 100; echo full; exit 7"})

@@ -64,7 +64,7 @@ def test_the_seed_selects_the_walks_and_shards_divide_them(
         stopgap, stopgap_program, try_program, tmp_path, monkeypatch):
     settings = table.campaign("counts-errors", TWO_ERRORS, variant="fixed")
     code, output, whole = stopgap("try", settings, "--swarm=4")
-    assert code == 0 and "verdict: no bugs; only random walks" in output
+    assert code == 0 and "default: 4 random walks" in output and "no bugs; only random" in output
     assert sum(name.startswith("walk ") for name in names_in(whole)) == 4
     assert names_in(stopgap("try", settings, "--swarm=4", "--seed=7")[2]) != names_in(whole)
     for shard in (1, 2):

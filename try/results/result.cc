@@ -26,6 +26,7 @@
 #include "try/results/premises.h"
 #include "try/results/schedule_file.h"
 #include "try/results/shard.h"
+#include "try/results/verdict.h"
 #include "try/search/redactor.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
@@ -445,7 +446,7 @@ void AddRestrictions(const SearchView& search, reports::Result& result) {
     campaign.set_selected_runs(search.exploration.selection.planned.size());
     campaign.set_planned_runs(search.exploration.selection.rated.size());
   }
-  if (search.exploration.selection.all_walks > 0) campaign.add_limits("only random walks");
+  if (search.exploration.selection.all_walks > 0) campaign.add_limits(kOnlyWalks);
   if (search.exploration.has_walks_left) campaign.add_limits("the time budget has ended them");
   std::vector<std::string> kinds;  // The file and a flag may name the same one.
   for (const std::string& kind : search.session.campaign().faults()) {

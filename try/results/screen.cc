@@ -83,8 +83,9 @@ std::string WorkloadSummary(const Result& workload, bool is_only) {
   } else if (!is_only) {
     parts.push_back(workload.headline());
   }
+  const bool has_walks = std::ranges::contains(campaign.limits(), kOnlyWalks);
   if (RunsIn(workload) > 0 && campaign.planned_runs() == 0)
-    parts.push_back(Plural(RunsIn(workload), "run"));
+    parts.push_back(Plural(RunsIn(workload), has_walks ? "random walk" : "run"));
   if (!campaign.written().empty()) parts.push_back("wrote " + campaign.written());
   if (!campaign.evidence().empty()) parts.push_back("evidence: " + campaign.evidence());
   if (campaign.lacks_evidence()) parts.emplace_back("no evidence of success");

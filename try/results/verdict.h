@@ -12,6 +12,9 @@
 
 namespace try_ {
 
+// The limit of a campaign with --swarm. Each of its results stands for one walk.
+inline constexpr char kOnlyWalks[] = "only random walks";
+
 // Returns the number of runs in which a fault has fired.
 uint64_t RunsIn(const reports::Result& result);
 

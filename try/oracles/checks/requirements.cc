@@ -290,7 +290,8 @@ Differences WithExceptions(Differences differences, const Failure& run) {
   const FailureReport report = FailureReportOf(run);
   const bool runs_containers = !run.reference.observations.real_images().empty();
   for (Difference& one : differences) {
-    if (IsUnrecovered(one)) one.aftermath = run.action.aftermath;
+    if (IsUnrecovered(one))
+      one.aftermath = *run.action.aftermath != 0 ? run.action.aftermath : "after a fault";
     const bool needs_work = IsUnrecovered(one) || one.kind == kBlocked || one.kind == kVerify;
     if (needs_work && report.has_condition) {
       one.when.insert(Qualifier::kReportedFailure);
@@ -319,7 +320,7 @@ struct RequirementClause {
 constexpr char kWorks[] = "The controller works, and your statements hold.";
 constexpr char kStatementsHold[] = "The ready condition and each `expect` hold again.";
 constexpr char kNoOutage[] = "The controller causes no outage, and keeps a leader.";
-constexpr char kHealthReturns[] = "Health returns after a fault of Pods or nodes.";
+constexpr char kHealthReturns[] = "Health returns once the faults have ended.";
 constexpr char kNothingIsLost[] = "No volume claim, Secret value or setting is lost.";
 constexpr char kNothingTwice[] = "No replacement Pod is deleted, and no finished work runs again.";
 constexpr char kWaitsForPods[] = "While Pods are unready, the controller waits for them.";

@@ -70,6 +70,7 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "Lease", "spec.holderIdentity", {kFailover}, "crash"},
       {kFail, kField, "Lease", "spec.holderIdentity", {}, "crash"},
       {kFail, kField, "Lease", "spec.leaseTransitions", {}, "crash"},  // It may be a fencing token.
+      {kIgnore, kField, "Lease", "spec.leaseTransitions", {}, "early-step"},
       {kIgnore, kDeleted, "Pod/Deployment", "", {kUnfinished}, "crash"},
       {kWarn, kDeleted, "Slot", "", {kUnfinished, kDuplicate, kStartedPods}, "lost-response"},
       {kIgnore, kDeleted, "Deployment", "", {kUnfinished, kDuplicate}, "crash,slow-list"},
