@@ -41,8 +41,8 @@ def test_max_runs_bounds_the_runs_of_any_workload(requests_for):
 
 
 def test_a_direct_creation_ends_with_its_step(requests_for):
-    ends = {run["fault"]["steps"]: run.get("lastStep")
-            for run in requests_for(12, "check")[0] if run.get("fault", {}).get("steps")}
+    ends = {fault["steps"]: run.get("lastStep") for run in requests_for(12, "check")[0]
+            for fault in run.get("faults", []) if fault.get("steps")}
     assert ends == {step: step if step <= 7 else None for step in range(1, 13)}
 
 
