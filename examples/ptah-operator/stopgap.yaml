@@ -61,6 +61,15 @@ rules:
           externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 0
     action: ignore
     reason: From the mark to the response to the Job's create, a migration's outcome may be unknown.
+  - match:
+      check: [state]
+      fault: [{kind: [early-step]}]
+      state:
+        - >-
+          PtahMigration: object.?status.resolvedRun.resolution.orValue("") == "HistoryRead" &&
+          externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 1
+    action: ignore
+    reason: An edit during an Apply makes its outcome unknown, until a History reading settles it.
 
 workloads:
   migration:
