@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -13,6 +14,7 @@ from support.programs import Program
 
 EXAMPLE = TREE / "examples/ptah-operator"
 SETTINGS = yaml.safe_load((EXAMPLE / "stopgap.yaml").read_text())
+FINDINGS = yaml.safe_load((EXAMPLE / "findings.yaml").read_text())
 
 KINDS = ("PtahMigration", "PtahSchema", "PtahMigrationApproval", "PtahSchemaApproval")
 OPERATOR = """
@@ -134,6 +136,18 @@ def test_each_invariant_can_fail(stand_in):
     (stand_in.directory / "stopgap.yaml").write_text(yaml.safe_dump(
         SETTINGS | {"postgres": SETTINGS["postgres"] | {"setup": twice}}))
     assert violated(stand_in, "--workload=shared", "--env=BUGS=1")[0] == SETTINGS["invariant"]
+
+
+@pytest.mark.installs("full-test")
+def test_the_findings_load_and_the_page_has_a_command_for_each(stand_in):
+    # The error comes after the file and its paths are checked, and before any run.
+    output = stand_in.run(2, "check", "--config=findings.yaml", "--workload=none")
+    assert f"the workloads are {', '.join(FINDINGS['workloads'])}" in output
+    page = (TREE / "docs/ptah.md").read_text("utf-8")
+    shown = re.findall(r"--config findings\.yaml --workload ([a-z-]+)", page)
+    assert sorted(shown) == sorted(FINDINGS["workloads"])
+    for key in FINDINGS.keys() & SETTINGS.keys() - {"workloads"}:
+        assert FINDINGS[key] == SETTINGS[key]
 
 
 @pytest.fixture
