@@ -61,6 +61,10 @@ workloads:
         when: 'Pod: object.metadata.labels["operator.ptah.run/operation"] == "apply"'
     invariant:
       - 'PtahMigration: !object.?status.unresolvedRun.hasValue()'
+    rules:
+      - match: {check: [state, effects, progress]}
+        action: ignore
+        reason: This workload tests only its invariant.
 
   late-start:
     apply: [findings/short-window.yaml, findings/lease-for-70s.yaml]
