@@ -47,7 +47,7 @@ def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
                *example.manager_command(ptah_manager)]
     with running([os.environ["STOPGAP_SANDBOX"], "--directory", directory], text=True,
                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        opened = ask(process, {"open": {
+        ask(process, {"open": {
             "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
             "tracer": tracer, "campaign": {
                 "processes": [{"files": [f"{directory}:rw", f"{STUBS_HOME}:/database:rw"]}],
@@ -58,8 +58,8 @@ def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
                 "dependency_dump": settings["dependency-dump"],
                 "pod_stub": f"export PTAH_REGISTRY_DIR=$HOME/registry; {settings['pod-stub']}"},
         }}, "opened", writes)
-        ended = ask(process, {"run": {"snapshot": opened["snapshot"], "command": command,
-                                      "timeout_ms": 1_200_000}}, "ended", writes)
+        ended = ask(process, {"run": {"command": command, "timeout_ms": 1_200_000}}, "ended",
+                    writes)
     assert ended["reason"] == "FINISHED", ended
     seen = json.loads((directory / "seen").read_text())
     assert "error" not in seen, (seen["error"], ended["output"])
