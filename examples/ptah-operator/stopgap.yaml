@@ -51,7 +51,7 @@ invariant:
 rules:
   # A rule cannot name one status patch, so the first fault stands for that of `dispatchStarted`.
   - match:
-      check: [state, omitted, kept, late]
+      check: [state, omitted, kept, late, recovery]
       fault:
         - {kind: [crash, lost-response], verb: patch, object: PtahMigration}
         - {kind: [lost-response], verb: create, object: Job}

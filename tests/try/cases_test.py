@@ -21,12 +21,24 @@ pytestmark = [
     pytest.mark.installs("kubernetes")]
 
 CASES = TREE / "tests/controllers"
+
+
 # The two forms of a controller make the same requests until a fault. They run in one worker, whose
 # sandbox then remembers the responses.
-each_case = pytest.mark.parametrize("case", [
-    pytest.param(case, id=case.name,
-                 marks=pytest.mark.xdist_group(case.name.removesuffix("-fixed")))
-    for case in table.CASES])
+def each_of(cases):
+    return pytest.mark.parametrize("case", [
+        pytest.param(case, id=case.name,
+                     marks=pytest.mark.xdist_group(case.name.removesuffix("-fixed")))
+        for case in cases])
+
+
+each_case = each_of(table.CASES)
+# These take more than twenty runs each, so only the nightly tests have them.
+SLOW = {"claim-idle", "claim-mounted", "cron-suspended", "fine-any-primary", "fine-apply",
+        "fine-backoff", "fine-choice", "fine-deadlines", "fine-exit", "fine-expiry",
+        "fine-heartbeat", "fine-history", "fine-holder", "fine-version", "half-failover",
+        "half-scaled", "late-delete", "namespace-stuck", "partial-group", "replaces-after-rollback",
+        "two-down", "upgrade-outage"}
 
 
 def deny_ptrace():
@@ -106,7 +118,7 @@ def reports(tmp_path_factory):
     return tmp_path_factory.mktemp("case")
 
 
-@each_case
+@each_of(case for case in table.CASES if case.name.removesuffix("-fixed") not in SLOW)
 def test_case(try_program, case, reports):
     check_case(try_program, narrowed(case), reports)
 

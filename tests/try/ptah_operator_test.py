@@ -115,7 +115,7 @@ def stand_in(shared_sandbox, try_program, directory):
 
 def violated(program, *flags):
     """Returns the invariants that the reference runs violate, and the output."""
-    done = program.call("try", "--parallel=1", "--max-runs=3", "--json=result.json", *flags)
+    done = program.call("try", "--parallel=1", "--max-runs=4", "--json=result.json", *flags)
     assert done.returncode in (1, 3), done.stdout + done.stderr
     result = json.loads((program.directory / "result.json").read_text())
     findings = json.dumps(result.get("causes", []))
