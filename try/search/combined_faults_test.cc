@@ -181,7 +181,7 @@ class ShrinkTest : public CombinedFaultsTest {
     const RunRecord& run = *Follow(faults).value().at(0);
     EXPECT_TRUE(IsStuck(run));
     Replayer replayer = NewReplayer();
-    return Shrink(run, *search_->reference.run, replayer, IsStuck);
+    return *Shrink(run, *search_->reference.run, replayer, IsStuck);
   }
 };
 

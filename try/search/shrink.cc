@@ -52,7 +52,7 @@ const RunRecord* FollowSteps(absl::Span<const Step> steps, const RunRecord& run,
 
 }  // namespace
 
-const RunRecord& Shrink(const RunRecord& run, const RunRecord& reference, Replayer& replayer,
+const RunRecord* Shrink(const RunRecord& run, const RunRecord& reference, Replayer& replayer,
                         absl::FunctionRef<bool(const RunRecord&)> fails) {
   const Faults& faults = run.request.faults;
   std::vector<std::string> groups(faults.size());
@@ -61,7 +61,7 @@ const RunRecord& Shrink(const RunRecord& run, const RunRecord& reference, Replay
     RunRequest prefix = run.request;
     prefix.faults.resize(at);
     const auto before = at == 0 ? &reference : Execute(prefix, replayer.runner());
-    if (!before.ok()) return run;
+    if (!before.ok()) return &run;
     groups[at] = GroupAt(faults[at], **before, replayer);
   }
   const size_t last = std::ranges::find_last_if_not(faults, IsDependent).begin() - faults.begin();
@@ -78,9 +78,9 @@ const RunRecord& Shrink(const RunRecord& run, const RunRecord& reference, Replay
       steps.back().faults.push_back(AsScheduled(faults[at]));
     }
     if (const RunRecord* found = FollowSteps(steps, reference, run.request.walk, replayer, fails))
-      return *found;
+      return found;
   }
-  return run;
+  return &run;
 }
 
 }  // namespace try_
