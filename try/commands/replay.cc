@@ -146,7 +146,7 @@ class ReplayCommand {
     return Finish(std::move(results), shown, trial);
   }
 
-  // Returns the exit code. `shown` is the history of `trial` whose timeline to print.
+  // Returns the exit code. `shown` is the run of `trial` whose timeline to print.
   absl::StatusOr<int> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
                              Trial& trial) {
     if (shown && options_.shows_log) trial.output.PrintLog(*shown);

@@ -130,7 +130,7 @@ ReplayGroup& GroupFor(const config::Workload& workload, ReplaySettings& settings
   return settings.groups.emplace_back(ReplayGroup{workload});
 }
 
-// Adds the history of a schedule, which belongs to `own`, and then its other triggers.
+// Adds the run of a schedule, which belongs to `own`, and then its other triggers.
 void AddSchedule(const WrittenSchedule& source, const ScheduleFile& parsed,
                  const config::Workload& own, const Project& project, ReplaySettings& settings) {
   // A bug that half of the seeds show is missed in 1 of 256 replays.

@@ -27,7 +27,7 @@ struct ReplayGroup {
 
 struct ReplaySettings {
   std::vector<ReplayGroup> groups;  // At least one.
-  // Set if there is one file, and that is no regression. Its history is the very first trigger.
+  // Set if there is one file, and that is no regression. Its run is the very first trigger.
   std::optional<ScheduleFile> only_schedule;
 };
 

@@ -22,7 +22,7 @@ inline bool IsAtLeast(Severity severity, Severity threshold) {
   return severity == Severity::kError || threshold == Severity::kWarning;
 }
 
-// One deviation of a history from the reference run.
+// One deviation of a run from the reference run.
 struct Difference {
   CheckKind kind = CheckKind::kField;
   Subject object = {};
@@ -37,7 +37,7 @@ struct Difference {
   Severity severity = Severity::kError;
   std::string reason = {};            // Of the rule that forgives it or makes it a warning.
   int64_t step = 0;                   // Workload steps applied when the difference first appeared.
-  std::string condition_status = {};  // If `field` is a whole condition, its status in the history.
+  std::string condition_status = {};  // If `field` is a whole condition, its status in the run.
   std::string expectation = {};       // The `expect` that does not hold, if it is about one.
   std::string aftermath = {};         // For the title of a check of the recovery; see FaultAction.
   // Tells the causes of a loop apart: the repeated write, or the controller's own last output.

@@ -1,4 +1,4 @@
-// Decides whether a history shows a bug. The oracles compare it with the reference run, other runs
+// Decides whether a run shows a bug. The oracles compare it with the reference run, other runs
 // qualify each difference, and the rules decide.
 // See: docs/internals/try.md#the-oracles
 

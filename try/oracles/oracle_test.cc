@@ -176,7 +176,7 @@ class OracleTest : public testing::Test, public Runner {
     return errors;
   }
 
-  // These return the errors of a history that ends exactly like its alternative.
+  // These return the errors of a run that ends exactly like its alternative.
   Kinds ErrorsAfterSkipping(const State& end) {
     alternative_ = {{}, {}, {end}};
     return Errors({reference_[0], {}, {end}});

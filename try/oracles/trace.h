@@ -1,4 +1,4 @@
-// Reduces a history to its convergence points and the events that a state does not show.
+// Reduces a run to its convergence points and the events that a state does not show.
 //
 // An object or random value is *established* if it existed at the latest convergence point, or in
 // the initial snapshot. A controller may redo unfinished work, but must not undo established work.
@@ -53,20 +53,20 @@ struct Tally {
   bool had_pods = false;  // Whether a deleted object was a Pod that had started, or owned a Pod.
 };
 
-// The part of a history from a workload step to a convergence point. It covers several steps if
+// The part of a run from a workload step to a convergence point. It covers several steps if
 // the later ones were applied early.
 struct Stage {
   int64_t first = 0, last = 0;  // Step 0 is the initial objects.
   const Snapshot* before = nullptr;
   const Snapshot* state = nullptr;                 // At the end.
-  const protocol::Converged* converged = nullptr;  // Null if the history ends before convergence.
+  const protocol::Converged* converged = nullptr;  // Null if the run ends before convergence.
   const protocol::ClusterView* view = nullptr;  // That of `converged`, if the run has reported it.
   const Snapshot* stalled = nullptr;  // The state that lasted longest before `converged`, if any.
   int64_t delay_ms = 0;               // See protocol::Converged.
   int64_t last_deletion = -1;         // The last step so far in which the user deletes an object.
   bool after_early_deletion = false;  // By the user, here or in an earlier stage.
   std::map<Effect, Tally> effects = {};
-  // These cover the history up to here, in Unix milliseconds. By family and generic path: each time
+  // These cover the run up to here, in Unix milliseconds. By family and generic path: each time
   // that a field has held before it came, and when that was first stored.
   std::map<Place, std::map<int64_t, int64_t>> future_times = {};
   std::map<int64_t, int64_t> ended_ms = {};  // The time of the last state of each step.

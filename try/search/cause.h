@@ -19,7 +19,7 @@ namespace try_ {
 // A run and the oracle's verdict about it.
 struct RunResult {
   const RunRecord* run;
-  Differences differences;      // The history passed unless there is an error.
+  Differences differences;      // The run passed unless there is an error.
   std::set<size_t> rules = {};  // As in Verdict.
   Roots roots = {};
   InjectedFaults faults = {};
@@ -60,7 +60,7 @@ std::string TitleOf(const Difference& difference);
 // Returns the facts about a difference that its title lacks, such as the values and the step.
 std::string ActualOf(const Difference& difference);
 
-// Returns a sort key that puts the history to show first: fewest faults, then the gravest
+// Returns a sort key that puts the run to show first: fewest faults, then the gravest
 // harm, then the earliest crash, then the order of the plan.
 std::vector<uint32_t> ComplexityOf(const RunResult& result);
 

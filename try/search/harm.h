@@ -1,4 +1,4 @@
-// Chooses the difference of a history that gives its finding the title: the one that matters most
+// Chooses the difference of a run that gives its finding the title: the one that matters most
 // to the user, which need not be the one that comes first.
 
 #ifndef TRY_SEARCH_HARM_H_

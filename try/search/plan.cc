@@ -10,7 +10,7 @@
 namespace try_ {
 namespace {
 
-// The crashes of a history that may follow a masked change. Without this bound, a random value that
+// The crashes of a run that may follow a masked change. Without this bound, a random value that
 // each process writes could make the search endless.
 constexpr size_t kMaskedCrashesMax = 2;
 

@@ -18,7 +18,7 @@ Environment RedactorOf(Session& session);
 // Returns the root's id in reports and rules.
 std::string RedactedIdOf(const Root& root, const Environment& redactor);
 
-// Returns the value of schedule::Trigger::harm for a history with this leading difference.
+// Returns the value of schedule::Trigger::harm for a run with this leading difference.
 std::string HarmIdOf(const Difference& difference, const Environment& redactor);
 
 }  // namespace try_

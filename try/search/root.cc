@@ -57,7 +57,7 @@ std::string Probe(const Snapshot& snapshot, const Difference& one) {
   return absl::StrJoin(snapshot.SymbolsAt(one.object, one.field), " ");
 }
 
-// The snapshots of a history up to the end of a step.
+// The snapshots of a run up to the end of a step.
 struct Course {
   std::vector<const Snapshot*> states;
   const WriteRecord* faulted = nullptr;  // The last write with a fault or a crash.
@@ -134,7 +134,7 @@ bool IsUndone(const Difference& one, const Course& failing, const Course& refere
   });
 }
 
-// Returns the index of the reference run's state after the write that the history lacks, if any.
+// Returns the index of the reference run's state after the write that the run lacks, if any.
 std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
                                   const Course& reference) {
   const bool can_be_outdated = OracleOf(one) == OracleKind::kState && one.kind != kCopy &&
@@ -143,7 +143,7 @@ std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
   if (IsUndone(one, failing, reference)) return std::nullopt;
   const std::string wrong = Probe(*failing.states.back(), one);
   const std::string right = Probe(*reference.states.back(), one);
-  // After an early step, the history may still lack a write that belongs to the step before.
+  // After an early step, the run may still lack a write that belongs to the step before.
   const bool never_changes = absl::c_all_of(
       failing.states, [&](const Snapshot* state) { return Probe(*state, one) == wrong; });
   const size_t begin = never_changes ? 0 : reference.begin;
@@ -260,7 +260,7 @@ std::string WayOfDropping(const RunRecord& run) {
   return action.fails_write ? "write" : "";
 }
 
-// Returns the value of Root::fault for a history with a fault of the cluster. Many causes leave a
+// Returns the value of Root::fault for a run with a fault of the cluster. Many causes leave a
 // resource unready, so only the fault tells them apart. All ways of losing a Pod count as one.
 std::string KindOfFailure(const RunRecord& run) {
   const Fault* failure = ClusterFaultIn(run.request);

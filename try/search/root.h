@@ -1,4 +1,4 @@
-// Traces the differences of a history to the write at which it departs from the reference run.
+// Traces the differences of a run to the write at which it departs from the reference run.
 // See: docs/internals/try.md#findings
 
 #ifndef TRY_SEARCH_ROOT_H_

@@ -56,7 +56,7 @@ struct Snapshot {
   std::string external_digest;
   // Whether it includes running programs or volumes. No other snapshot then has its key.
   bool has_hidden_state = false;
-  // The last states of the objects that the history has created and deleted, if an expression reads
+  // The last states of the objects that the run has created and deleted, if an expression reads
   // them. No oracle compares them, and they are not part of `key`.
   std::vector<const Object*> deleted;
 
@@ -130,7 +130,7 @@ class SnapshotStore {
   Texts kinds_;                                 // Of all objects so far.
   std::map<std::string, StoredObject> stored_;  // By digest.
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
-  std::set<Subject> commands_;  // Each snapshot has all earlier ones of its history.
+  std::set<Subject> commands_;  // Each snapshot has all earlier ones of its run.
   std::map<std::string, Snapshot> snapshots_;
   SymbolsByObject generated_objects_;  // Of all snapshots so far.
   // The same by name, for the labels of writes and commands. Each of these names has a random

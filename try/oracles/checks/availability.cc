@@ -22,7 +22,7 @@ bool IsShort(const PodGroup& group) {
   return IsBudget(group) ? group.ready() < group.required() : group.ready() == 0;
 }
 
-// Checks the writes of one history that take a Pod out of service.
+// Checks the writes of one run that take a Pod out of service.
 class DisruptionCheck {
  public:
   DisruptionCheck(const RunRecord& run, const RunRecord& reference, const RunRecord* old_version,

@@ -19,7 +19,7 @@
 namespace try_ {
 
 // Returns the differences of the kinds kOutage, kDisruptionBudget and kLeaderless, which may
-// repeat. A budget that the reference run exceeds is returned only if `history` is that run.
+// repeat. A budget that the reference run exceeds is returned only if `run` is that run.
 // `old_version` is the run without faults of the version that `run` upgrades, if it does.
 Differences CheckAvailability(const RunRecord& run, const RunRecord& reference,
                               SnapshotStore& snapshots, const RunRecord* old_version = nullptr);

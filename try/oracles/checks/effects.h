@@ -10,7 +10,7 @@
 namespace try_ {
 
 // Returns the effects that `stage` has more or less often than `expected`. `history` has all stages
-// of the history. In an upgrade, a Job also counts as repeated under another name.
+// of the run. In an upgrade, a Job also counts as repeated under another name.
 Differences CompareEffects(const Stage& expected, const Stage& stage, const Trace& history,
                            bool is_upgrade);
 

@@ -1,4 +1,4 @@
-// The facts about a history with a fault of Pods or nodes. They judge nothing; requirements.cc
+// The facts about a run with a fault of Pods or nodes. They judge nothing; requirements.cc
 // does.
 #ifndef TRY_ORACLES_CHECKS_FAILURE_H_
 #define TRY_ORACLES_CHECKS_FAILURE_H_
@@ -14,7 +14,7 @@
 
 namespace try_ {
 
-// A history and the reference run. The Pods that the fault has hit are its *victims*.
+// A run and the reference run. The Pods that the fault has hit are its *victims*.
 struct Failure {
   // All arguments must outlive this object.
   Failure(const RunRecord& failed, const Trace& failed_trace, const RunRecord& reference_run,
@@ -33,7 +33,7 @@ struct Failure {
   const Snapshot& before_fault() const { return *pods.states()[pods.fault_begin()]; }
 };
 
-// A stage of the history, and the same step of a run without faults.
+// A stage of the run, and the same step of a run without faults.
 struct Checkpoint {
   const Stage& expected;
   const Stage& found;
@@ -56,7 +56,7 @@ std::vector<const WriteRecord*> EffectsOfFault(const PodHistory& run);
 struct ReadyPods {
   Subject owner = {};  // Or else the stem of the Pods' names.
   int64_t wanted = 0;  // In the run without faults.
-  Texts uids = {};     // In the history.
+  Texts uids = {};     // In the run.
 
   int64_t surplus() const { return std::ssize(uids) - wanted; }
 };

@@ -1,4 +1,4 @@
-// What has happened to the Pods of a history, and which other objects refer to them.
+// What has happened to the Pods of a run, and which other objects refer to them.
 // requirements.h uses these facts.
 #ifndef TRY_ORACLES_CHECKS_POD_HISTORY_H_
 #define TRY_ORACLES_CHECKS_POD_HISTORY_H_
@@ -32,7 +32,7 @@ std::string ProgramOf(const Object& pod);
 // Returns a text that is equal for the fields or entries that hold the same for different Pods.
 std::string PlaceOfAddress(const std::string& path);
 
-// One object, identified by its UID, throughout a history. Times are indexes of
+// One object, identified by its UID, throughout a run. Times are indexes of
 // PodHistory::states.
 struct Life {
   const Object* last = nullptr;  // Its last version.
@@ -52,11 +52,11 @@ struct Life {
 
 class PodHistory {
  public:
-  // The store's mask must not change. A history without a fault of the cluster has no victims.
+  // The store's mask must not change. A run without a fault of the cluster has no victims.
   PodHistory(const RunRecord& run, SnapshotStore& snapshots);
   PodHistory(const PodHistory&) = delete;
 
-  // The snapshots of the history, oldest first, and the write that has led to each but the first.
+  // The snapshots of the run, oldest first, and the write that has led to each but the first.
   const std::vector<const Snapshot*>& states() const { return states_; }
   const WriteRecord& WriteBefore(size_t state) const { return *writes_.at(state - 1); }
 
@@ -72,7 +72,7 @@ class PodHistory {
   // `object` must be from one of the states.
   const Life& LifeOf(const Object& object) const { return lives_[indexes_.at(object.uid)]; }
 
-  // Returns whether any object of the history has this lineage.
+  // Returns whether any object of the run has this lineage.
   bool Has(const Lineage& lineage) const;
 
   // Returns whether the object, field or command of a difference has ever had the name or the

@@ -1,5 +1,5 @@
-// The oracle for a history with a fault of Pods or nodes. Another primary or another address is
-// then a correct result, so the history is not compared with the reference run. It must meet the
+// The oracle for a run with a fault of Pods or nodes. Another primary or another address is
+// then a correct result, so the run is not compared with the reference run. It must meet the
 // requirements of docs/try/requirements.md.
 #ifndef TRY_ORACLES_CHECKS_REQUIREMENTS_H_
 #define TRY_ORACLES_CHECKS_REQUIREMENTS_H_

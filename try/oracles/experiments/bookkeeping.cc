@@ -23,7 +23,7 @@ constexpr uint32_t kOtherSeeds = 4;
 // All histories share the idle restarts, so there can be enough to reach a usual limit of retries.
 constexpr int kIdleRestarts = 5;
 
-// An object as the reference run and the history leave it.
+// An object as the reference run and the run leave it.
 struct Versions {
   const Object& expected;
   const Object& found;
@@ -263,7 +263,7 @@ Place PlaceOf(const Difference& one, const Differences& all) {
   return {one.object, one.field};
 }
 
-// Returns null if the history does not converge after `step`, or lacks the object then.
+// Returns null if the run does not converge after `step`, or lacks the object then.
 const Object* Bookkeeping::ObjectAt(const RunRecord& run, int64_t step, const Place& place) {
   const Snapshot* state = StateAfter(step, run, snapshots_);
   return state == nullptr ? nullptr : state->Find(place.subject);
@@ -314,7 +314,7 @@ bool Bookkeeping::IsVersion(const Difference& one, const Comparison& compared) {
                         [&](const RunRecord* run) { return counts_changes_in(*run); });
 }
 
-// The reference run shows what is a copy, and the history must have kept it up to date.
+// The reference run shows what is a copy, and the run must have kept it up to date.
 bool Bookkeeping::IsCopyOfVersion(const Difference& one, const Comparison& compared) {
   const std::optional<Counter> copy = CounterOf(one, compared);
   if (!copy) return false;
@@ -472,7 +472,7 @@ Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const RunR
   return trend == Trend::kMovesOn && !explains ? Trend::kSteady : trend;
 }
 
-// Returns runs that reject one write up to `step` once: the target of the history's fault, one like
+// Returns runs that reject one write up to `step` once: the target of the run's fault, one like
 // the write that failed in it, and the first of all. The first two may be the write that records
 // failures.
 std::vector<RunRequest> Bookkeeping::Rejections(const RunRecord& run, int64_t step) const {

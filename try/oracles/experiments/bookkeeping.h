@@ -18,7 +18,7 @@
 
 namespace try_ {
 
-// A converged stage of a history, and all of its differences from the reference run.
+// A converged stage of a run, and all of its differences from the reference run.
 struct Comparison {
   const RunRecord& run;
   const Stage& stage;

@@ -50,7 +50,7 @@ bool RunsPods(const std::string& kind) {
   return ManagesPods(kind) || IsOneOf(kind, {"Pod", "CronJob"});
 }
 
-// A write of the history, and the states around it.
+// A write of the run, and the states around it.
 struct ObservedWrite {
   const WriteRecord& record;
   const Snapshot& before;

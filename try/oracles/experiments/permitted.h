@@ -1,4 +1,4 @@
-// Executes the runs without faults that a history may resemble instead of the reference run. Runs
+// Executes the runs without faults that a run may resemble instead of the reference run. Runs
 // that do not converge are omitted.
 
 #ifndef TRY_ORACLES_EXPERIMENTS_PERMITTED_H_

@@ -1,4 +1,4 @@
-// Reads a field as a counter or a log, and follows it through the writes of a history.
+// Reads a field as a counter or a log, and follows it through the writes of a run.
 
 #ifndef TRY_ORACLES_EXPERIMENTS_READING_H_
 #define TRY_ORACLES_EXPERIMENTS_READING_H_
