@@ -130,7 +130,7 @@ class SnapshotStore {
   Texts kinds_;                                 // Of all objects so far.
   std::map<std::string, StoredObject> stored_;  // By digest.
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
-  std::set<Subject> commands_;  // Each snapshot has all earlier ones of its run.
+  std::set<Subject> commands_;                  // Each snapshot has all earlier ones of its run.
   std::map<std::string, Snapshot> snapshots_;
   SymbolsByObject generated_objects_;  // Of all snapshots so far.
   // The same by name, for the labels of writes and commands. Each of these names has a random
