@@ -170,6 +170,8 @@ void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed
                     "Number of worker processes, with which the gate searches for a harm after a "
                     "failure (default: one per available core)");
   AddOutputs(command, options.outputs, options.schedule_dir);
+  command.AddText("--table", "FILE", options.outputs.table,
+                  "Write the table of durable writes, from shards of try that have made its runs");
 }
 
 absl::StatusOr<int> CannotReplay(const ReplayFlags& flags, const absl::Status& error) {
@@ -181,7 +183,10 @@ absl::StatusOr<int> CannotReplay(const ReplayFlags& flags, const absl::Status& e
 absl::StatusOr<reports::Result> ReadShards(const reports::MergeOptions& options) {
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
-  return reports::MergeFiles(options.files);
+  ASSIGN_OR_RETURN(reports::Result merged, reports::MergeFiles(options.files));
+  if (merged.has_gate() && !options.outputs.table.empty())
+    return base::UsageError("--table needs shards of `try`; the gate has `stopgap table`");
+  return merged;
 }
 
 void AddScheduleDir(const Command& command, std::string& directory) {

@@ -174,6 +174,8 @@ Result PartOf(Result part) {
     line = absl::StrCat("shard ", shard.number(), "/", shard.count(), ": ", line);
   if (shard.number() > 1 && part.has_campaign()) {
     part.mutable_campaign()->clear_writes();
+    if (part.campaign().has_table_draft())
+      part.mutable_campaign()->mutable_table_draft()->clear_writes();
     part.mutable_campaign()->clear_conditions();
     part.mutable_campaign()->clear_unplanned();
     part.mutable_campaign()->clear_unplanned_kinds();

@@ -48,13 +48,14 @@ invariant:
     [o.?status.activeOperation.leaseEpoch, o.?status.pendingObservation.leaseEpoch, o.?status.pendingLockRelease.leaseEpoch] ||
     o.?status.activeOperation.type.orValue("") in ["Plan", "Apply"] && !has(o.status.activeOperation.admissionSnapshot))
 
+table-fields: [status.activeOperation.type, status.phase]
+
 rules:
-  # A rule cannot name one status patch, so the first fault stands for that of `dispatchStarted`.
   - match:
       check: [state, omitted, kept, late, recovery]
       fault:
-        - {kind: [crash, lost-response], verb: patch, object: PtahMigration}
-        - {kind: [lost-response], verb: create, object: Job}
+        - {kind: [crash, lost-response], write: PtahMigration sets dispatchStarted}
+        - {kind: [lost-response], write: Job ptah-m-apply-* is created}
       state:
         - >-
           PtahMigration: has(object.status.unresolvedRun) &&

@@ -11,6 +11,7 @@
 #include "reports/render/json.h"
 #include "reports/render/page.h"
 #include "reports/render/repository.h"
+#include "reports/render/write_table.h"
 #include "reports/result.h"
 
 namespace reports {
@@ -31,7 +32,7 @@ std::string SarifFileOf(const Result& result) { return RenderSarif(WithRepositor
 
 absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> other_files) {
   for (const std::string& file :
-       {files.json, files.junit, files.sarif, files.summary, files.html}) {
+       {files.json, files.junit, files.sarif, files.summary, files.html, files.table}) {
     if (file.empty()) continue;
     if (file == "-") return base::UsageError("expected a file, got \"-\"; use /dev/stdout");
     RETURN_IF_ERROR(base::CheckWritableFile(file));
@@ -65,6 +66,8 @@ bool WriteOutputs(const OutputFiles& files, const Result& result, const Result* 
   write(files.sarif, SarifFileOf, result);
   write(files.summary, RenderMarkdown, result);
   write(files.html, RenderHtml, html_result == nullptr ? result : *html_result);
+  if (!files.table.empty() && result.has_table())
+    written &= WriteOrWarn(files.table, MarkdownWriteTable(result.table()));
   return written;
 }
 

@@ -1,4 +1,4 @@
-// Writes a result to the files named by --json, --junit, --sarif, --summary and --html.
+// Writes a result to the files named by --json, --junit, --sarif, --summary, --html and --table.
 
 #ifndef REPORTS_RENDER_OUTPUTS_H_
 #define REPORTS_RENDER_OUTPUTS_H_
@@ -17,6 +17,7 @@ inline constexpr char kDefaultScheduleDir[] = "schedules";
 // The paths of the reports to write.
 struct OutputFiles {
   std::string json, junit, sarif, summary, html;
+  std::string table = {};  // Of `try`.
 };
 
 struct MergeOptions {

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/string_view.h"
 #include "reports/matrix.h"
 #include "reports/render/page_html.h"
+#include "reports/render/write_table.h"
 
 namespace reports {
 namespace {
@@ -33,6 +33,7 @@ void KeepWrites(Passes& passes) {
 Result Slim(const Result& result) {
   Result slim = result;
   *slim.mutable_matrix() = MatrixOf(result);
+  slim.clear_table();
   if (!slim.has_campaign()) slim.clear_details();
   if (result.has_gate()) {
     *slim.mutable_gate()->mutable_guarantees() = result.gate().guarantees();
@@ -65,16 +66,15 @@ Result Slim(const Result& result) {
 }  // namespace
 
 std::string RenderHtml(const Result& result) {
-  constexpr absl::string_view kPage = kPageHtml;
-  constexpr absl::string_view kMark = ">DATA<";
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
   (void)google::protobuf::util::MessageToJsonString(Slim(result), &json, options);
   // Prevent the data from closing its <script> element.
   json = absl::StrReplaceAll(json, {{"<", "\\u003c"}});
-  const size_t at = kPage.find(kMark);
-  return absl::StrCat(kPage.substr(0, at + 1), json, kPage.substr(at + kMark.size() - 1));
+  const std::string table = result.has_table() ? HtmlWriteTable(result.table()) : "";
+  return absl::StrReplaceAll(kPageHtml, {{">DATA<", absl::StrCat(">", json, "<")},
+                                         {">TABLE<", absl::StrCat(">", table, "<")}});
 }
 
 }  // namespace reports

@@ -58,6 +58,7 @@ std::string RenderTerminal(const Result& result) {
   for (const CauseReport& cause : result.causes()) {
     text += CauseText(absl::StrCat("BUG ", cause.number()), cause, DetailsOf(cause));
   }
+  for (const std::string& problem : result.problems()) absl::StrAppend(&text, "\n", problem, "\n");
   if (result.campaign().lacks_evidence())
     return absl::StrCat(text, "\nverdict: ", result.headline(), ".\n", MissingEvidenceText(result));
   for (const std::string& reason : result.inconclusive()) {

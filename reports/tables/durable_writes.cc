@@ -12,37 +12,34 @@
 #include "absl/strings/str_split.h"
 #include "model/catalog/assumptions.h"
 #include "reports/gate/summarize.h"
+#include "reports/render/write_table.h"
 
 namespace reports {
 namespace {
 
-using model::WriteTable;
-
-constexpr const char* kWriteColumns[] = {"Durable write", "What may happen next",
-                                         "If the process stops in between"};
 constexpr char kUserColumn[] = "Helpful user actions";
 constexpr char kPurpose[] =
     "The operator's process can stop at any moment of an Apply. Each row is the window between "
     "a write\nthat survives such a stop and the next write, and says how the next process recovers "
     "from a stop in that\nwindow. If the pass ends, the window lasts until a later pass writes.";
 
-std::string TitleOfTable(const WriteTable& table) {
+std::string TitleOfTable(const model::WriteTable& table) {
   return table.design() == kCurrentDesign
              ? "Durable writes"
              : absl::StrCat("Durable writes of the ", table.design(), " design");
 }
 
-std::string ExampleCommand(const WriteTable& table, absl::string_view row) {
+std::string ExampleCommand(const model::WriteTable& table, absl::string_view row) {
   return absl::StrCat("stopgap table", table.design() == kCurrentDesign ? "" : " --design ",
                       table.design() == kCurrentDesign ? "" : table.design(), " --example ", row);
 }
 
-// Returns the third column, with `format` applied to each sentence.
-std::string StopText(const WriteTable::Row& row, std::string format(absl::string_view)) {
+// Returns the third column.
+std::string StopText(const model::WriteTable::Row& row, const char* line_end = "\n") {
   std::string text;
-  for (const WriteTable::Sentence& sentence : row.if_stopped()) {
-    if (!text.empty()) text += sentence.starts_line() ? "<br>" : " ";
-    text += format(sentence.text());
+  for (const model::WriteTable::Sentence& sentence : row.if_stopped()) {
+    if (!text.empty()) text += sentence.starts_line() ? line_end : " ";
+    text += sentence.text();
   }
   return text;
 }
@@ -54,10 +51,10 @@ using Clause = std::pair<std::string, std::string>;
 constexpr size_t kSharingRowsMin = 3;
 
 // Returns the exceptions that many rows have, each with the indexes of those rows.
-std::map<Clause, std::vector<int>> SharedClauses(const WriteTable::Section& section) {
+std::map<Clause, std::vector<int>> SharedClauses(const model::WriteTable::Section& section) {
   std::map<Clause, std::vector<int>> rows;
   for (int at = 0; at < section.rows_size(); ++at) {
-    for (const WriteTable::Sentence& sentence : section.rows(at).if_stopped()) {
+    for (const model::WriteTable::Sentence& sentence : section.rows(at).if_stopped()) {
       if (sentence.exception().otherwise()) continue;  // It depends on the sentences before it.
       for (const std::string& condition : sentence.exception().any_of())
         rows[{condition, sentence.exception().recovery()}].push_back(at);
@@ -68,7 +65,7 @@ std::map<Clause, std::vector<int>> SharedClauses(const WriteTable::Section& sect
 }
 
 // Names the rows with these ascending indexes by their titles.
-std::string RowTitles(const WriteTable::Section& section, const std::vector<int>& rows) {
+std::string RowTitles(const model::WriteTable::Section& section, const std::vector<int>& rows) {
   std::vector<std::string> titles;
   for (const int at : rows) titles.push_back(absl::StrCat("\"", section.rows(at).write(), "\""));
   const bool are_adjacent = rows.back() - rows.front() + 1 == std::ssize(rows);
@@ -78,14 +75,14 @@ std::string RowTitles(const WriteTable::Section& section, const std::vector<int>
 
 // Returns the rows of `section` without the exceptions that many share, which become its first
 // conditions.
-WriteTable::Section WithSharedClausesBelow(const WriteTable::Section& section) {
+model::WriteTable::Section WithSharedClausesBelow(const model::WriteTable::Section& section) {
   const auto shared = SharedClauses(section);
-  WriteTable::Section shorter = section;
-  for (WriteTable::Row& row : *shorter.mutable_rows()) {
+  model::WriteTable::Section shorter = section;
+  for (model::WriteTable::Row& row : *shorter.mutable_rows()) {
     bool has_lost_a_clause = false, has_exception = false;
     const auto sentences = std::exchange(*row.mutable_if_stopped(), {});
-    for (WriteTable::Sentence sentence : sentences) {
-      const WriteTable::Exception& exception = sentence.exception();
+    for (model::WriteTable::Sentence sentence : sentences) {
+      const model::WriteTable::Exception& exception = sentence.exception();
       std::vector<std::string> own;
       for (const std::string& condition : exception.any_of()) {
         if (exception.otherwise() || !shared.contains({condition, exception.recovery()}))
@@ -113,99 +110,79 @@ WriteTable::Section WithSharedClausesBelow(const WriteTable::Section& section) {
 }
 
 // Returns the small print below a row's title: its id, and the further events that it covers.
-std::string RowNote(const WriteTable::Row& row) {
+std::string RowNote(const model::WriteTable::Row& row) {
   return absl::StrCat("row `", row.id(), "`", row.covers().empty() ? "" : "; also covers ",
                       absl::StrJoin(row.covers(), ", "));
 }
 
-std::string MarkdownConditions(const WriteTable::Section& section) {
+std::string MarkdownConditions(const model::WriteTable::Section& section) {
   std::string text;
   for (const std::string& condition : section.conditions())
     absl::StrAppend(&text, "- ", condition, "\n");
   return text;
 }
 
-std::string UserActionsText(const WriteTable::Row& row) {
+std::string UserActionsText(const model::WriteTable::Row& row) {
   return absl::StrJoin(row.user_actions(), ", ");
 }
 
-std::string ViolatedText(const WriteTable& table) {
+std::string ViolatedText(const model::WriteTable& table) {
   return absl::StrCat("Explored runs violate `", absl::StrJoin(table.violated(), "`, `"),
                       "`. `stopgap gate` shows how.");
 }
 
-std::string UnreachedText(const WriteTable& table) {
+std::string UnreachedText(const model::WriteTable& table) {
   return absl::StrCat("No explored run makes these writes: `",
                       absl::StrJoin(table.unreached(), "`, `"), "`.");
 }
 
-std::string MarkdownLine(const std::vector<std::string>& cells) {
-  return absl::StrCat("| ", absl::StrJoin(cells, " | "), " |\n");
-}
-
 // `columns` is 4, or 5 with counts.
-std::string MarkdownRows(const WriteTable::Section& section, size_t columns) {
+std::string MarkdownRows(const model::WriteTable::Section& section, size_t columns) {
   std::vector<std::string> cells = {kWriteColumns[0], kWriteColumns[1], kWriteColumns[2],
                                     kUserColumn, "Stops"};
   cells.resize(columns);
   std::string text = MarkdownLine(cells) + MarkdownLine(std::vector<std::string>(columns, "---"));
-  for (const WriteTable::Row& row : section.rows()) {
+  for (const model::WriteTable::Row& row : section.rows()) {
     cells = {absl::StrCat(row.write(), "<br><sub>", RowNote(row), "</sub>"), row.next(),
-             StopText(row, [](absl::string_view text) { return std::string(text); }),
-             UserActionsText(row), absl::StrCat(row.stops())};
+             StopText(row, "<br>"), UserActionsText(row), absl::StrCat(row.stops())};
     cells.resize(columns);
     text += MarkdownLine(cells);
   }
   return text;
 }
 
-// The rows have no markup of their own, so that they can be pasted into another page.
-std::string MarkdownApplyRows(const WriteTable::Section& section) {
-  std::string text = MarkdownLine({std::begin(kWriteColumns), std::end(kWriteColumns)}) +
-                     MarkdownLine({"---", "---", "---"});
-  for (const WriteTable::Row& row : section.rows()) {
-    text += MarkdownLine({row.write(), row.next(),
-                          StopText(row, [](absl::string_view one) { return std::string(one); })});
+std::string MarkdownApplyRows(const model::WriteTable::Section& section) {
+  WriteTable::Section texts;
+  for (const model::WriteTable::Row& row : section.rows()) {
+    WriteTable::Row& cells = *texts.add_rows();
+    cells.set_write(row.write());
+    cells.set_next(row.next());
+    cells.set_if_stopped(StopText(row));
   }
-  return text;
+  return MarkdownWriteRows(texts);
 }
 
 // Lists the further events that the rows cover.
-std::string MarkdownRowNotes(const WriteTable::Section& section) {
+std::string MarkdownRowNotes(const model::WriteTable::Section& section) {
   std::string text = "These rows also cover other events:\n\n";
-  for (const WriteTable::Row& row : section.rows()) {
+  for (const model::WriteTable::Row& row : section.rows()) {
     if (row.covers().empty()) continue;
     absl::StrAppend(&text, "- ", row.write(), ": ", absl::StrJoin(row.covers(), ", "), "\n");
   }
   return text;
 }
 
-std::string RowIdsText(const WriteTable::Section& section) {
-  return absl::StrJoin(section.rows(), ", ", [](std::string* text, const WriteTable::Row& row) {
-    absl::StrAppend(text, "`", row.id(), "`");
-  });
+std::string RowIdsText(const model::WriteTable::Section& section) {
+  return absl::StrJoin(section.rows(), ", ",
+                       [](std::string* text, const model::WriteTable::Row& row) {
+                         absl::StrAppend(text, "`", row.id(), "`");
+                       });
 }
 
-std::string Escaped(absl::string_view text) {
-  return absl::StrReplaceAll(text,
-                             {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}});
-}
-
-// Escapes `text` and converts `backquoted` spans to <code> elements.
-std::string HtmlText(absl::string_view text) {
-  std::string html;
-  bool code = false;
-  for (const absl::string_view part : absl::StrSplit(text, '`')) {
-    absl::StrAppend(&html, code ? "<code>" : "", Escaped(part), code ? "</code>" : "");
-    code = !code;
-  }
-  return html;
-}
-
-bool IsHarmful(const WriteTable::Row& row) { return row.admitted() || row.hole(); }
+bool IsHarmful(const model::WriteTable::Row& row) { return row.admitted() || row.hole(); }
 
 // Returns the class of the window that follows a write of the row `id`.
-const char* WindowClass(const WriteTable::Section& section, const std::string& id) {
+const char* WindowClass(const model::WriteTable::Section& section, const std::string& id) {
   for (int at = 0; at < section.rows_size(); ++at) {
     if (section.rows(at).id() != id) continue;
     if (at + 1 < section.rows_size() && IsHarmful(section.rows(at + 1))) return "harmful";
@@ -214,11 +191,11 @@ const char* WindowClass(const WriteTable::Section& section, const std::string& i
   return "known";
 }
 
-std::string HtmlDiagram(const WriteTable& table) {
+std::string HtmlDiagram(const model::WriteTable& table) {
   std::string html = "<figure><div class=\"lanes\">\n";
-  for (const WriteTable::Sequence& sequence : table.sequences()) {
+  for (const model::WriteTable::Sequence& sequence : table.sequences()) {
     absl::StrAppend(&html, "<div><h3>A ", Escaped(sequence.family()), "</h3><ol>\n");
-    for (const WriteTable::Sequence::Write& write : sequence.writes()) {
+    for (const model::WriteTable::Sequence::Write& write : sequence.writes()) {
       absl::StrAppend(&html, "<li class=\"", WindowClass(table.sections(0), write.row()),
                       "\"><a href=\"#", Escaped(write.row()), "\"><span>", HtmlText(write.title()),
                       "</span><small>", Escaped(write.row()), "</small></a></li>\n");
@@ -234,27 +211,27 @@ std::string HtmlDiagram(const WriteTable& table) {
 }
 
 // `cell` is the third column. The examples are those of all of the row's sentences.
-std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, const std::string& cell,
-                    bool further) {
-  std::string html = absl::StrCat(
-      "<details id=\"", Escaped(row.id()), "\"", IsHarmful(row) ? " class=\"harmful\"" : "",
-      "><summary><span>", HtmlText(row.write()), "<small>", HtmlText(RowNote(row)),
-      "</small></span><span>", HtmlText(row.next()), "</span><span>", cell);
+std::string HtmlRow(const model::WriteTable& table, const model::WriteTable::Row& row,
+                    std::string cell, bool further) {
   if (further) {
-    absl::StrAppend(&html, "<small>",
+    absl::StrAppend(&cell, "<small>",
                     row.user_actions().empty() ? "" : absl::StrCat(kUserColumn, ": "),
                     Escaped(UserActionsText(row)), row.user_actions().empty() ? "" : ". ",
                     "Stops: ", row.stops(), ".</small>");
   }
-  absl::StrAppend(&html, "</span></summary>\n<div><p><code>",
-                  Escaped(ExampleCommand(table, row.id())), "</code></p>\n");
-  for (const WriteTable::Sentence& sentence : row.if_stopped()) {
+  std::string details =
+      absl::StrCat("<p><code>", Escaped(ExampleCommand(table, row.id())), "</code></p>\n");
+  for (const model::WriteTable::Sentence& sentence : row.if_stopped()) {
     if (!sentence.examples().empty())
-      absl::StrAppend(&html, "<h4>", HtmlText(sentence.text()), "</h4>");
-    for (const WriteTable::Example& example : sentence.examples())
-      absl::StrAppend(&html, "<pre>", Escaped(example.timeline()), "</pre>\n");
+      absl::StrAppend(&details, "<h4>", HtmlText(sentence.text()), "</h4>");
+    for (const model::WriteTable::Example& example : sentence.examples())
+      absl::StrAppend(&details, "<pre>", Escaped(example.timeline()), "</pre>\n");
   }
-  return html + "</div></details>\n";
+  return HtmlWriteRow(
+      absl::StrCat(" id=\"", Escaped(row.id()), "\"", IsHarmful(row) ? " class=\"harmful\"" : ""),
+      {absl::StrCat(HtmlText(row.write()), "<small>", HtmlText(RowNote(row)), "</small>"),
+       HtmlText(row.next()), cell},
+      details);
 }
 
 constexpr char kTableStyle[] = R"css(
@@ -273,18 +250,8 @@ ol a::before, ol a::after { content: ""; position: absolute; }
 ol a::before { left: 3px; top: 1rem; bottom: -.5rem; width: 6px; background: var(--bar); }
 ol a::after { left: 0; top: .4rem; width: 12px; height: 12px; border-radius: 50%;
   background: CanvasText; z-index: 1; }
-.head, summary { display: grid; grid-template-columns: 3fr 3fr 7fr; gap: 0 1.5rem; padding: .6rem; }
-.head { font-weight: 600; } .head, details { border-bottom: 1px solid var(--line); }
-summary { cursor: pointer; } summary:hover, details[open] > summary { background: #8881; }
-summary > :first-child::before { content: "\25B8\A0"; }
-details[open] > summary > :first-child::before { content: "\25BE\A0"; }
-summary small { display: block; } details > div { padding: 0 .6rem .6rem 1.6rem; }
 details.harmful { border-left: 4px solid var(--bar); }
 pre { font-size: .8rem; overflow-x: auto; padding: .6rem; background: #8881; }
-@media (max-width: 50rem) {
-  .head { display: none; } summary { display: block; } summary > span { display: block; }
-  summary > :first-child { font-weight: 600; }
-}
 )css";
 
 constexpr char kOpenLinkedRow[] = R"js(
@@ -298,8 +265,8 @@ openRow();
 
 }  // namespace
 
-std::string ApplyTableMarkdown(const WriteTable& table) {
-  const WriteTable::Section section = WithSharedClausesBelow(table.sections(0));
+std::string ApplyTableMarkdown(const model::WriteTable& table) {
+  const model::WriteTable::Section section = WithSharedClausesBelow(table.sections(0));
   return absl::StrCat("# ", TitleOfTable(table), "\n\n", kPurpose, "\n\n",
                       table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
                       MarkdownApplyRows(section), "\n", MarkdownConditions(section), "\n",
@@ -309,10 +276,10 @@ std::string ApplyTableMarkdown(const WriteTable& table) {
                       ".\n`--all` adds the other writes and the assumptions.\n");
 }
 
-std::string FurtherTablesMarkdown(const WriteTable& table, FurtherTablesOptions options) {
+std::string FurtherTablesMarkdown(const model::WriteTable& table, FurtherTablesOptions options) {
   std::string text = "# All durable writes\n";
   for (int at = 1; at < table.sections_size(); ++at) {
-    const WriteTable::Section& section = table.sections(at);
+    const model::WriteTable::Section& section = table.sections(at);
     absl::StrAppend(&text, "\n## ", section.heading(), "\n\n", MarkdownConditions(section), "\n",
                     MarkdownRows(section, options.counts ? 5 : 4));
   }
@@ -323,24 +290,23 @@ std::string FurtherTablesMarkdown(const WriteTable& table, FurtherTablesOptions 
   return text;
 }
 
-std::string TableHtml(const WriteTable& table) {
+std::string TableHtml(const model::WriteTable& table) {
   const std::string title = Escaped(TitleOfTable(table));
   std::string html = absl::StrCat(
       "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>",
-      title, "</title>\n<style>", kTableStyle, "</style>\n<h1>", title, "</h1>\n");
+      title, "</title>\n<style>", kTableStyle, WriteRowStyle(), "</style>\n<h1>", title, "</h1>\n");
   if (!table.violated().empty())
     absl::StrAppend(&html, "<p class=\"harmful\"><b>", HtmlText(ViolatedText(table)), "</b></p>\n");
   html += HtmlDiagram(table);
   for (int at = 0; at < table.sections_size(); ++at) {
-    const WriteTable::Section section =
+    const model::WriteTable::Section section =
         at == 0 ? WithSharedClausesBelow(table.sections(at)) : table.sections(at);
     absl::StrAppend(&html, "<h2>", Escaped(section.heading()), "</h2>\n<p>",
                     HtmlText(absl::StrJoin(section.conditions(), " ")),
-                    " Select a row to see its examples.</p>\n", "<div class=\"head\"><span>",
-                    absl::StrJoin(kWriteColumns, "</span><span>"), "</span></div>\n");
+                    " Select a row to see its examples.</p>\n", HtmlWriteHead());
     for (int row = 0; row < section.rows_size(); ++row) {
-      html += HtmlRow(table, table.sections(at).rows(row), StopText(section.rows(row), HtmlText),
+      html += HtmlRow(table, table.sections(at).rows(row), HtmlText(StopText(section.rows(row))),
                       at > 0);
     }
   }

@@ -13,6 +13,7 @@ import cluster_bugs  # noqa: F401
 import combined_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
+import dispatching  # noqa: F401
 import error_bugs  # noqa: F401
 import expiry_bugs  # noqa: F401
 import failure_bugs  # noqa: F401

@@ -1,5 +1,8 @@
 #include "try/cli/flags.h"
 
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -63,7 +66,8 @@ void AddTry(const Parser& parser, Invocation& parsed) {
        "check --help`.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
-       "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
+       "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete; 4 "
+       "the checked-in table has changed."});
   auto& options = command.Bind<try_::TryOptions>(parsed);
   command.TakeCommandLine(options.command);
   AddExample(command, options.example);
@@ -99,6 +103,10 @@ void AddTry(const Parser& parser, Invocation& parsed) {
   AddAllowHostNetwork(command, options.allow_host_network);
 
   AddOutputs(command, options.outputs, options.schedule_dir);
+  command
+      .AddText("--table", "FILE", options.outputs.table,
+               "Write the table of durable writes in Markdown, also to rewrite the checked-in one")
+      .Excludes("--swarm");
   command.AddSwitch(
       "--verbose", options.is_verbose,
       "Print the plans, all details of the findings, and each fault or field that is left out");
@@ -129,6 +137,16 @@ void AddInit(const Parser& parser, Invocation& parsed) {
       .Excludes("--schema");
 }
 
+absl::Status SetWrites(const std::string& text, try_::CheckOptions& options) {
+  for (const absl::string_view item : absl::StrSplit(text, ',')) {
+    uint32_t number = 0;
+    if (!absl::SimpleAtoi(item, &number) || number == 0)
+      return base::UsageError("expected numbers from 1, got ", text);
+    if (!std::ranges::contains(options.writes, number)) options.writes.push_back(number);
+  }
+  return absl::OkStatus();
+}
+
 void AddCheck(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "check",
@@ -138,11 +156,13 @@ void AddCheck(const Parser& parser, Invocation& parsed) {
        "A passing verdict needs evidence that the workload succeeded: a true and current Ready, "
        "Available, Succeeded or Complete condition, or `expect`. Without it, this prints the "
        "state that each resource reached. If that is success, repeat the command with --confirm.",
-       "Exit codes: 0 ready for `try`; 2 invalid input, or the controller fails; 3 inconclusive."});
+       "Exit codes: 0 ready for `try`; 1 bug found; 2 invalid input, or the controller fails; 3 "
+       "inconclusive."});
   auto& options = command.Bind<try_::CheckOptions>(parsed);
   command.TakeCommandLine(options.test.command);
   command.AddText("--config", "FILE", options.test.config,
                   "Read this project file (default: stopgap.yaml, if it exists)");
+  AddExample(command, options.test.example);
   command.AddList("--workload", "NAME", options.test.workloads,
                   "Run only this workload of the file");
   command.AddSwitch("--confirm", options.confirms,
@@ -156,6 +176,14 @@ void AddCheck(const Parser& parser, Invocation& parsed) {
       .AddNumber("--step", options.pause_at, 0, 1'000'000,
                  "Serve it as it was after this step (default: the last)")
       .Needs("--pause");
+  command
+      .AddValue(
+          "--write", [&options](const std::string& text) { return SetWrites(text, options); },
+          {.value_name = "N,...",
+           .default_value = "",
+           .description = "Replay these writes of the table with their faults, and print the runs"})
+      .Excludes("--pause")
+      .Excludes("--confirm");
   AddAllowHostNetwork(command, options.test.allow_host_network);
   command.AddText("--schedule-dir", "DIR", options.test.schedule_dir, "Save the runs here");
   command.StartGroup("Settings, as for `stopgap try`");

@@ -12,6 +12,7 @@
 #include "reports/render/details.h"
 #include "reports/result.h"
 #include "try/commands/pause.h"
+#include "try/commands/table.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
 #include "try/results/diagnosis.h"
@@ -20,6 +21,7 @@
 #include "try/results/screen.h"
 #include "try/results/verdict.h"
 #include "try/search/executor.h"
+#include "try/search/selectors.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -126,6 +128,7 @@ std::string AdviceOnViolations(const RunRecord& run, const reports::Result& resu
 struct Preview {
   std::vector<PlanSummary> plans;
   Texts assumptions;
+  FocusUse focus;
 };
 
 // Plans and describes a trial whose reference run has ended, and pauses it if that is asked for.
@@ -164,6 +167,7 @@ absl::StatusOr<reports::Result> CheckWorkload(config::Workload workload, CheckOp
   ASSIGN_OR_RETURN(std::unique_ptr<Trial> trial, tester.Open(workload));
   tester.RunReference(*trial);
   const Reference& reference = trial->reference;
+  preview.focus.Add(workload.campaign, reference.targets);
   if (reference.run == nullptr || absl::IsCancelled(reference.status))
     return trial->untested.value();
   const bool has_worked = reference.status.ok() && reference.success.IsProven();
@@ -186,10 +190,13 @@ absl::StatusOr<reports::Result> CheckWorkload(config::Workload workload, CheckOp
 }  // namespace
 
 absl::StatusOr<int> RunCheck(const CheckOptions& options) {
+  if (!options.test.example.empty() && (options.confirms || !options.test.config.empty()))
+    return base::UsageError("--example excludes --config and --confirm");
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.test.schedule_dir));
   ASSIGN_OR_RETURN(config::File file, LoadFile(options.test));
   Tester tester(options.test);
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+  if (!options.writes.empty()) return ReplayWrites(options, tester);
   const std::vector<config::Workload>& workloads = tester.project().workloads();
   if (options.pauses && workloads.size() > 1)
     return base::UsageError("--pause needs one workload; select it with --workload");
@@ -198,6 +205,7 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   for (const config::Workload& workload : workloads) {
     ASSIGN_OR_RETURN(results.emplace_back(), CheckWorkload(workload, options, tester, preview));
   }
+  RETURN_IF_ERROR(preview.focus.Check(tester.project().omits_workloads(), options.test.flags));
   for (const std::string& line : CostOf(preview.plans, /*may_shorten=*/true)) base::Warn(line);
   reports::Print(absl::StrCat(WorkloadsText(results), absl::StrJoin(preview.assumptions, ""),
                               OmissionsText(results), VacuousText(results),

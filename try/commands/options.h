@@ -38,7 +38,8 @@ struct TryOptions {
 
 struct CheckOptions {
   TryOptions test;
-  bool confirms = false;  // Add `expect` to the project file where evidence is missing.
+  bool confirms = false;              // Add `expect` to the project file where evidence is missing.
+  std::vector<uint32_t> writes = {};  // The numbers of those in the table to replay.
   bool pauses = false;
   std::optional<uint32_t> pause_at = {};  // By default, the last step.
 };

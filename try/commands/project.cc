@@ -93,7 +93,8 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   project.workloads_ = config::WorkloadsOf(file, options.flags);
   const size_t all = project.workloads_.size();
   RETURN_IF_ERROR(config::Select(options.workloads, project.workloads_));
-  project.tests_all_ = project.workloads_.size() == all && options.flags.focus().empty() &&
+  project.omits_workloads_ = project.workloads_.size() != all;
+  project.tests_all_ = !project.omits_workloads_ && options.flags.focus().empty() &&
                        options.flags.faults().empty() && options.shard.empty() && !options.runs_max;
   ASSIGN_OR_RETURN(project.bundle_, config::RenderBundle(file, directory));
   project.file_ = std::move(file);

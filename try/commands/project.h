@@ -34,6 +34,8 @@ class Project {
   const config::Bundle& bundle() const { return bundle_; }
   const std::vector<config::Workload>& workloads() const { return workloads_; }
 
+  bool omits_workloads() const { return omits_workloads_; }
+
   // Sets the digests of each workload's `images`, which are in the same order.
   void PinImages(const std::vector<protocol::FetchedImage>& images);
 
@@ -47,6 +49,7 @@ class Project {
   config::File file_;
   config::Bundle bundle_;
   std::vector<config::Workload> workloads_;
+  bool omits_workloads_ = false;
   bool tests_all_ = false;  // Whether no flag narrows the search.
 };
 

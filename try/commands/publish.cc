@@ -8,6 +8,7 @@
 #include "reports/render/details.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
+#include "try/commands/table.h"
 #include "try/results/output.h"
 #include "try/results/premises.h"
 #include "try/results/result.h"
@@ -19,7 +20,6 @@
 #include "try/search/redactor.h"
 
 namespace try_ {
-namespace {
 
 schedule::Arguments ArgumentsOf(const TryOptions& options) {
   schedule::Arguments arguments;
@@ -32,8 +32,6 @@ schedule::Arguments ArgumentsOf(const TryOptions& options) {
   return arguments;
 }
 
-}  // namespace
-
 std::string ScheduleTextOf(const SearchView& search, const Cause& cause,
                            const TryOptions& options) {
   const RunResult& run = search.exploration.results[cause.results[0]];
@@ -43,6 +41,8 @@ std::string ScheduleTextOf(const SearchView& search, const Cause& cause,
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.session.campaign();
   *schedule.mutable_arguments() = ArgumentsOf(options);
+  campaign.clear_table();
+  campaign.clear_table_fields();
   RemoveKnownBugs(campaign);  // A replay shows them too.
   return Output(search.session).TextOfSchedule(std::move(schedule));
 }
@@ -64,6 +64,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   const bool is_whole_campaign = !options.shard && options.files != nullptr;
   const std::string vacuous = is_whole_campaign ? NameVacuousInvariants(all) : "";
 
+  const std::string table =
+      options.shard ? "" : ConcludeTable(workloads, options.outputs.table, all);
+
   std::string page = options.outputs.html;
   for (reports::CauseReport* finding : reports::FindingsOf(all)) {
     AddFindingToSchedule(*finding);
@@ -76,15 +79,17 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     if (page.empty()) page = options.files->SavePage(all);
   }
   const std::string report = page.empty() ? "" : absl::StrCat("report: ", page, "\n");
+  std::string problems;
+  for (const std::string& problem : all.problems()) absl::StrAppend(&problems, problem, "\n\n");
   const std::string triggers = TriggersText(all, options.config);
   if (options.is_verbose) {
-    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), UnjudgedText(all), report, "\n",
-                                reports::RenderTerminal(all)));
+    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), UnjudgedText(all), table,
+                                report, "\n", reports::RenderTerminal(all)));
   } else {
     const std::string coverage = reports::CoverageLine(all.campaign());
-    reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads), coverage,
-                                coverage.empty() ? "" : "\n", UnjudgedText(all),
-                                OmissionsText(workloads), vacuous, report,
+    reports::Print(absl::StrCat(FindingsText(all), problems, triggers, WorkloadsText(workloads),
+                                coverage, coverage.empty() ? "" : "\n", UnjudgedText(all),
+                                OmissionsText(workloads), vacuous, table, report,
                                 "verdict: ", all.headline(), "\n"));
   }
 
@@ -94,8 +99,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     (*all.mutable_shard() = *options.shard).set_interrupted(all.campaign().interrupted());
     all.mutable_workloads()->Assign(workloads.begin(), workloads.end());
   }
-  return {all,
-          base::FinalExitCode(ExitCodeOf(workloads), reports::WriteOutputs(options.outputs, all))};
+  const int code = ExitCodeOf(workloads);
+  return {all, base::FinalExitCode(code == base::kExitOk ? ExitCodeOf({all}) : code,
+                                   reports::WriteOutputs(options.outputs, all))};
 }
 
 }  // namespace try_

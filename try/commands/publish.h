@@ -30,6 +30,9 @@ struct Published {
   int exit_code;
 };
 
+// Returns the arguments that a command needs to find the same project.
+schedule::Arguments ArgumentsOf(const TryOptions& options);
+
 // Returns the text of the schedule of a cause's history. Publish adds the finding.
 std::string ScheduleTextOf(const SearchView& search, const Cause& cause, const TryOptions& options);
 

@@ -85,10 +85,13 @@ void TakeDigests(const config::Campaign& recorded, config::Campaign& local) {
   }
 }
 
-// Returns the settings without digests and expectations, and with inherited values in one form.
+// Returns the settings without digests, expectations and the table, and with inherited values in
+// one form.
 config::Settings ComparableSettings(config::Campaign campaign, const Environment& environment) {
   for (config::Image& image : *campaign.mutable_images()) image.clear_digest();
   campaign.clear_expect();
+  campaign.clear_table();
+  campaign.clear_table_fields();
   const std::vector<config::Step> changes = config::ChangesOf(campaign);
   campaign.mutable_steps()->Assign(changes.begin(), changes.end());
   config::Settings settings = config::SettingsOf(campaign);

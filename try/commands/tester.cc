@@ -138,11 +138,13 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign) {
 }
 
 absl::StatusOr<std::unique_ptr<Trial>> Tester::Open(const config::Workload& workload,
-                                                    std::vector<SavedTrigger> triggers) {
+                                                    std::vector<SavedTrigger> triggers,
+                                                    bool announces_bugs) {
   const std::shared_ptr<Installation> installation = InstallationFor(workload.campaign);
   if (installation->directory.name().empty()) return NoDirectory();
   SearchOptions settings = SearchOptionsFor(workload.campaign);
   if (settings.shard.number == 1) settings.triggers = std::move(triggers);
+  settings.announces_bugs = announces_bugs;
   settings.pool.directory = installation->directory.name();
   auto trial = std::make_unique<Trial>(workload, installation, std::move(settings));
   Session& session = trial->session;

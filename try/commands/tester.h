@@ -17,6 +17,7 @@
 #include "try/commands/regressions.h"
 #include "try/results/output.h"
 #include "try/search/executor.h"
+#include "try/table/draft.h"
 
 namespace try_ {
 
@@ -39,6 +40,7 @@ struct Trial {
   const Output output{session};
   Reference reference;
   std::optional<Executor> executor;  // Only `try` has one.
+  std::optional<TableRuns> table;    // Set if the executor makes them.
   // Set if the input is invalid, the controller fails without faults, or the user has interrupted
   // it. The reason has then been printed, and this result has no checks.
   std::optional<reports::Result> untested;
@@ -54,7 +56,8 @@ class Tester {
   // Opens a sandbox with the workload's initial objects, or sets Trial::untested. Only the first
   // shard executes the saved `triggers`.
   absl::StatusOr<std::unique_ptr<Trial>> Open(const config::Workload& workload,
-                                              std::vector<SavedTrigger> triggers = {});
+                                              std::vector<SavedTrigger> triggers = {},
+                                              bool announces_bugs = true);
 
   // Sets Trial::reference, unless the trial is untested. A reference run that fails or is
   // inconclusive is printed, and saved unless `schedule_dir` is empty.

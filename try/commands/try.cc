@@ -1,6 +1,7 @@
 #include "try/commands/try.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -12,6 +13,7 @@
 #include "try/commands/project.h"
 #include "try/commands/publish.h"
 #include "try/commands/regressions.h"
+#include "try/commands/table.h"
 #include "try/commands/tester.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
@@ -19,6 +21,7 @@
 #include "try/results/shard.h"
 #include "try/results/verdict.h"
 #include "try/search/planner.h"
+#include "try/search/selectors.h"
 
 namespace try_ {
 namespace {
@@ -39,25 +42,32 @@ std::vector<size_t> RunsOfPlan(size_t plan, const std::vector<RunIndex>& order, 
 // Executes the reference runs of each workload, and plans the faults of those that succeed. Both
 // happen in one turn, because each change of the workload takes a new set-up.
 absl::StatusOr<Trials> PlanWorkloads(TriggersByWorkload regressions, const TryOptions& options,
-                                     Tester& tester) {
+                                     Tester& tester, TableMaker& table) {
   const std::vector<config::Workload>& workloads = tester.project().workloads();
+  for (const config::Workload& workload : workloads)
+    RETURN_IF_ERROR(table.RunWithDefaultSeed(workload));
   Trials trials;
+  FocusUse focus;
   for (const config::Workload& workload : workloads) {
     ASSIGN_OR_RETURN(trials.emplace_back(),
                      tester.Open(workload, regressions[workload.campaign.name()]));
     Trial& trial = *trials.back();
     tester.RunReference(trial);
+    focus.Add(workload.campaign, trial.reference.targets);
     if (trial.reference.status.ok()) {
       if (options.runs_max) {
         trial.reference.oracle->LimitExperiments(
             std::max<size_t>(*options.runs_max, workload.campaign.judging_runs_max()),
             trial.session.pool());
       }
-      trial.executor.emplace(Plan(trial.reference, trial.session), trial.reference, trial.session);
+      Plan plan(trial.reference, trial.session);
+      table.Require(trial, plan);
+      trial.executor.emplace(std::move(plan), trial.reference, trial.session);
       ClearProgress();
     }
     if (workloads.size() > 1) trial.session.pool().Suspend();
   }
+  RETURN_IF_ERROR(focus.Check(tester.project().omits_workloads(), options.flags));
   return trials;
 }
 
@@ -69,6 +79,16 @@ std::vector<Trial*> PlannedAmong(const Trials& trials) {
   return planned;
 }
 
+// Appends the runs that no limit may leave out.
+void AddRequiredRuns(const std::vector<Trial*>& planned, std::vector<RunIndex>& order) {
+  for (size_t at = 0; at < planned.size(); ++at) {
+    const std::set<size_t> selected(std::from_range, RunsOfPlan(at, order, order.size()));
+    for (const size_t run : planned[at]->executor->plan().required()) {
+      if (!selected.contains(run)) order.push_back({at, run});
+    }
+  }
+}
+
 // Queues the selected runs of all plans, prints their cost, and returns their order.
 std::vector<RunIndex> QueueRuns(const std::vector<Trial*>& planned, const TryOptions& options,
                                 Progress& progress) {
@@ -76,6 +96,7 @@ std::vector<RunIndex> QueueRuns(const std::vector<Trial*>& planned, const TryOpt
   for (const Trial* trial : planned) rated.push_back(trial->executor->plan().rated());
   const bool is_limited = options.runs_max.has_value();
   std::vector<RunIndex> order = ExecutionOrder(rated, is_limited ? *options.runs_max : SIZE_MAX);
+  AddRequiredRuns(planned, order);
   std::vector<PlanSummary> plans;
   for (size_t at = 0; at < planned.size(); ++at) {
     Trial& trial = *planned[at];
@@ -122,7 +143,8 @@ void TakeTurns(const std::vector<Trial*>& planned, const std::vector<RunIndex>& 
 }
 
 // Executes the remaining runs of a workload, releases its sandboxes, and returns its result.
-Result Finish(std::unique_ptr<Trial> trial, const TryOptions& options, Tester& tester) {
+Result Finish(std::unique_ptr<Trial> trial, const TryOptions& options, Tester& tester,
+              const TableMaker& table) {
   tester.progress().Remove(trial->session);
   if (trial->untested) return *trial->untested;
   const Exploration exploration =
@@ -133,6 +155,7 @@ Result Finish(std::unique_ptr<Trial> trial, const TryOptions& options, Tester& t
   for (const Cause& cause : exploration.causes)
     schedules.push_back(ScheduleTextOf(search, cause, options));
   Result result = tester.Collect(search, schedules);
+  table.AddDraft(*trial, exploration, result);
   // A finding has its own copy of the reference run, and a shard's files stay on its machine.
   if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard())
     result.mutable_campaign()->set_reference_file(tester.Save(search, reports::kNoEvidence));
@@ -161,7 +184,8 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   tester.progress().SaveBugsTo(files);
   if (project.workloads().size() > 1) tester.progress().NameWorkloads();
 
-  ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), options, tester));
+  ASSIGN_OR_RETURN(TableMaker table, TableMaker::Prepare(options, tester));
+  ASSIGN_OR_RETURN(Trials trials, PlanWorkloads(std::move(regressions), options, tester, table));
   const std::vector<Trial*> planned = PlannedAmong(trials);
   if (options.walks) {
     QueueWalks(trials, *options.walks, tester.progress());
@@ -169,7 +193,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     TakeTurns(planned, QueueRuns(planned, options, tester.progress()));
   }
   std::vector<Result> results;
-  for (auto& trial : trials) results.push_back(Finish(std::move(trial), options, tester));
+  for (auto& trial : trials) results.push_back(Finish(std::move(trial), options, tester, table));
 
   const Published published = Publish(results, {.outputs = options.outputs,
                                                 .config = options.config,
@@ -181,9 +205,18 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   return published.exit_code;
 }
 
-int FinishMerged(const reports::MergeOptions& options, Result merged) {
+absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, Result merged) {
   std::vector<Result> results(merged.workloads().begin(), merged.workloads().end());
   if (results.empty()) results.push_back(std::move(merged));
+  if (const std::string& output = options.outputs.table; !output.empty()) {
+    RETURN_IF_ERROR(CheckTableFile(output));
+    const reports::CampaignReport& first = results[0].campaign();
+    if (!first.has_table_draft())
+      return base::UsageError("--table: the shards have not made its runs; give them --table too");
+    if (first.table_draft().omits_workloads() &&
+        base::IsSameFile(first.table_draft().table_file(), output))
+      return base::UsageError(output, " is the project's table, but the shards omit workloads");
+  }
   if (std::any_of(results.begin(), results.end(), HasReplayArguments))
     base::Warn("the arguments of the replay commands come from the shards; read them before use");
   FindingFiles files(options.schedule_dir);

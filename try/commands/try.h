@@ -15,7 +15,7 @@ namespace try_ {
 absl::StatusOr<int> RunTry(const TryOptions& options);
 
 // Concludes the result of reports::MergeShards, and saves its schedules.
-int FinishMerged(const reports::MergeOptions& options, reports::Result merged);
+absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::Result merged);
 
 }  // namespace try_
 

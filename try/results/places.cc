@@ -1,39 +1,16 @@
 #include "try/results/places.h"
 
-#include <filesystem>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "try/search/timeline.h"
+#include "try/state/call_sites.h"
 #include "try/state/targets.h"
 
 namespace try_ {
 namespace {
-
-std::string SourceOf(const protocol::Frame& frame) {
-  return absl::StrCat(frame.file(), ":", frame.line());
-}
-
-std::filesystem::path DirectoryOf(const protocol::Frame& frame) {
-  return std::filesystem::path(frame.file()).parent_path();
-}
-
-// Returns whether the line of a frame leads to writes for more than one caller.
-bool IsShared(const protocol::Frame& frame, const std::vector<const RunRecord*>& runs) {
-  const std::string line = SourceOf(frame);
-  Texts callers;
-  for (const RunRecord* run : runs) {
-    for (const WriteRecord& write : run->writes) {
-      for (int at = 0; at + 1 < write.stack_size(); ++at) {
-        const protocol::Frame& caller = write.stack(at + 1);
-        if (SourceOf(write.stack(at)) == line) callers.insert(caller.function() + SourceOf(caller));
-      }
-    }
-  }
-  return callers.size() > 1;
-}
 
 using ListedWrites = std::set<std::pair<std::string, std::string>>;  // Their lines and labels.
 
@@ -41,9 +18,9 @@ void AddPlace(const char* role, const RunRecord& run, size_t index, const Search
               ListedWrites& listed, reports::CauseReport& finding) {
   const WriteRecord& write = run.writes[index];
   if (write.stack().empty()) return;
-  const int own = OwnFrameOf(write, {search.reference.run, &run});
+  const int own = CallSites({search.reference.run, &run}).OwnFrameOf(write);
   const std::string source = SourceOf(write.stack(own));
-  const std::string label = LabelWithChanges(run, index, search.session.snapshots());
+  const std::string label = LabelWithName(run, index, search.session.snapshots());
   if (!listed.emplace(source, label).second) return;
   reports::PlaceReport& place = *finding.add_where();
   place.set_what(absl::StrCat(role, " \"", label, "\""));
@@ -54,19 +31,6 @@ void AddPlace(const char* role, const RunRecord& run, size_t index, const Search
 }
 
 }  // namespace
-
-int OwnFrameOf(const WriteRecord& write, const std::vector<const RunRecord*>& runs) {
-  const auto& stack = write.stack();
-  int own = 0;
-  while (own + 1 < stack.size() && IsShared(stack[own], runs)) {
-    int outside = own + 1;
-    while (outside < stack.size() && DirectoryOf(stack[outside]) == DirectoryOf(stack[own]))
-      ++outside;
-    // Only the innermost helper is a package of its own, such as the client of an application.
-    own = own == 0 && outside < stack.size() ? outside : own + 1;
-  }
-  return own;
-}
 
 std::vector<size_t> FaultedWritesIn(const RunRecord& run) {
   std::vector<size_t> writes;

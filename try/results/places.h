@@ -15,11 +15,6 @@ namespace try_ {
 // Returns the index of the first write that each of the run's faults has hit, if it has hit any.
 std::vector<size_t> FaultedWritesIn(const RunRecord& run);
 
-// Returns the index of the frame that identifies a write, which must have a stack. That is the
-// innermost one, unless it is a helper's: a line that `runs` also reach from another caller. Its
-// caller then takes its place, or the first one in another directory, if there is any.
-int OwnFrameOf(const WriteRecord& write, const std::vector<const RunRecord*>& runs);
-
 // Adds the harmful write of `run` to `finding.where`, and then its faulted writes. It omits a write
 // without a stack.
 void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseReport& finding);

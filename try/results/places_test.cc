@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "try/state/call_sites.h"
+
 namespace try_::places_test {
 namespace {
 
@@ -22,7 +24,7 @@ int OwnFrameOfFirst(const std::vector<Stack>& stacks) {
       frame.set_line(line);
     }
   }
-  return OwnFrameOf(run.writes[0], {&run});
+  return CallSites({&run}).OwnFrameOf(run.writes[0]);
 }
 
 TEST(OwnFrameTest, IsTheLineThatWrites) {

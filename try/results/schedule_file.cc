@@ -316,7 +316,8 @@ schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campa
 
 void HideSecrets(const Environment& redactor, schedule::Run& run) {
   const auto hide = [&](const config::Field& field, const std::string& text) {
-    return IsOneOf(field.name(), {"subresource", "changes"}) ? redactor.Redact(text) : text;
+    return IsOneOf(field.name(), {"subresource", "path", "field", "word"}) ? redactor.Redact(text)
+                                                                           : text;
   };
   EditStrings(run, hide);
 }

@@ -316,6 +316,7 @@ Result Labelled(Result result) {
   campaign.clear_evidence();
   campaign.clear_lacks_evidence();
   campaign.clear_reference_file();
+  campaign.clear_table_draft();
   result.clear_workload();
   result.clear_shard();
   return result;
@@ -399,6 +400,10 @@ int ExitCodeOf(const std::vector<Result>& workloads) {
   };
   if (absl::c_any_of(workloads, has_bug)) return base::kExitFailed;
   if (absl::c_any_of(workloads, has_invalid_input)) return base::kExitUsage;
+  const auto has_changed = [](const Result& one) {
+    return one.campaign().verdict() == CampaignReport::changed;
+  };
+  if (std::ranges::any_of(workloads, has_changed)) return base::kExitStale;
   if (!absl::c_all_of(workloads, has_passed)) return base::kExitIncomplete;
   return base::kExitOk;
 }

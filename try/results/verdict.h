@@ -30,7 +30,8 @@ void Conclude(reports::Result& result);
 reports::Result CombineWorkloads(const std::vector<reports::Result>& workloads,
                                  const std::vector<reports::RuleUse>& unused = {});
 
-// Returns the exit code that matters most: a bug, then invalid input, then an incomplete search.
+// Returns the exit code that matters most: a bug, then invalid input, then a changed table,
+// then an incomplete search.
 int ExitCodeOf(const std::vector<reports::Result>& workloads);
 
 }  // namespace try_

@@ -38,6 +38,7 @@ std::strong_ordering CompareField(const FieldDescriptor* field, const Message& a
 std::strong_ordering CompareMessages(const Message& a, const Message& b) {
   const google::protobuf::Descriptor& type = *a.GetDescriptor();
   for (int at = 0; at < type.field_count(); ++at) {
+    if (type.field(at)->message_type() == protocol::WriteName::descriptor()) continue;
     const std::strong_ordering order = CompareField(type.field(at), a, b);
     if (std::is_neq(order)) return order;
   }

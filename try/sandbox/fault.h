@@ -15,7 +15,7 @@ namespace try_ {
 namespace protocol {
 
 // These compare field by field, in the order of the declaration. An absent message equals an empty
-// one.
+// one, and WriteTarget.title does not count.
 std::strong_ordering operator<=>(const Fault& a, const Fault& b);
 std::strong_ordering operator<=>(const WriteTarget& a, const WriteTarget& b);
 inline bool operator==(const Fault& a, const Fault& b) { return std::is_eq(a <=> b); }

@@ -284,7 +284,7 @@ Executor::Outcome Executor::RunUntilFired(RunRequest request) {
 void Executor::AddResult(RunResult result) {
   const RunResult& run = found_.results.emplace_back(std::move(result));
   session_.quoted().Add(run);
-  if (!HasError(run.differences)) return;
+  if (!HasError(run.differences) || !session_.options().announces_bugs) return;
   if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); })) {
     const Exploration alone = {.results = {run}, .causes = {{.results = {0}, .roots = run.roots}}};
     session_.listener().OnBug({session_, reference_, alone});
@@ -315,6 +315,18 @@ Exploration ReplayTriggers(const Reference& reference, Session& session) {
     if (std::optional<RunResult> result = judge.Follow(saved)) add(*std::move(result));
   }
   return Concluded(std::move(found), judge, session);
+}
+
+Exploration ExecuteOnly(const std::vector<RunRequest>& runs, const Reference& reference,
+                        Session& session) {
+  Plan plan(reference, session);
+  plan.Require(runs);
+  Selection selection = SelectRuns(plan, {plan.required()}, reference, session);
+  Executor executor(std::move(plan), reference, session);
+  executor.Queue(std::move(selection));
+  executor.RunFirst(runs.size());
+  session.pool().DropQueued();
+  return executor.found();
 }
 
 Exploration Unexplored(const Session& session) { return {.triggers = session.options().triggers}; }

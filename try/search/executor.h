@@ -38,6 +38,9 @@ class Executor {
   // Executes those of the first `count` runs of the selection that are still queued.
   void RunFirst(size_t count);
 
+  // The results so far.
+  const Exploration& found() const { return found_; }
+
   // Executes the remaining runs.
   Exploration Finish() &&;
 
@@ -79,6 +82,11 @@ class Executor {
 // Executes only the saved triggers. The results are the reference run, and then one run for
 // each trigger that was reached. `reference` must have succeeded.
 Exploration ReplayTriggers(const Reference& reference, Session& session);
+
+// Executes only this shard's part of `runs`, which have one fault each.
+// `reference` must have succeeded.
+Exploration ExecuteOnly(const std::vector<RunRequest>& runs, const Reference& reference,
+                        Session& session);
 
 // Returns the value for a search that injects no fault, as after a failed reference run.
 Exploration Unexplored(const Session& session);

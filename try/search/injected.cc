@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "try/faults/lists.h"
 #include "try/state/targets.h"
+#include "try/state/write_name.h"
 
 namespace try_ {
 namespace {
@@ -68,8 +69,9 @@ InjectedFault StopOf(size_t index, const RunRecord& run, SnapshotStore& snapshot
     const bool is_crash_at_poll = IsCrash(fault) && i + 1 == end && IsPoll(write);
     const bool names_the_stop = IsSignificant(write) || is_crash_at_poll;
     if (!names_the_stop || write.by() == WriteRecord::CLUSTER) continue;
-    return {.fault = action.At(AfterWrite(TargetAt(run, i, snapshots))),
-            .sets = WordSetBy(run, i, snapshots)};
+    WriteTarget target = TargetAt(run, i, snapshots);
+    *target.mutable_title() = NameOf(run, i, snapshots);
+    return {.fault = action.At(AfterWrite(target)), .sets = WordSetBy(run, i, snapshots)};
   }
   return {action.At(AtStart())};
 }

@@ -1,6 +1,7 @@
 #include "try/search/plan.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -53,6 +54,19 @@ Plan::Plan(const Reference& reference, Session& session)
     first_.append_range(runs);
     rated_.append_range(Rate(runs, *run, snapshots_));
   }
+}
+
+void Plan::Require(const std::vector<RunRequest>& runs) {
+  std::map<RunRequest, size_t> indexes;
+  for (size_t at = 0; at < first_.size(); ++at) indexes.emplace(first_[at], at);
+  std::vector<RunRequest> added;
+  for (const RunRequest& run : runs) {
+    const auto [known, is_new] = indexes.emplace(run, first_.size() + added.size());
+    if (is_new) added.push_back(run);
+    required_.push_back(known->second);
+  }
+  first_.append_range(added);
+  rated_.append_range(Rate(added, reference_, snapshots_));
 }
 
 // Without --thorough, a fault comes before a restart only after a crash at convergence or at a

@@ -25,6 +25,10 @@ class Plan {
   const std::vector<RunRequest>& first() const { return first_; }
   const RatedPlan& rated() const { return rated_; }  // One for each of those runs.
 
+  // Adds those of `runs` that `first` lacks. Each has one fault. No limit may leave them out.
+  void Require(const std::vector<RunRequest>& runs);
+  const std::vector<size_t>& required() const { return required_; }  // Their indexes in `first`.
+
   // Returns the runs that add a fault to one that has passed. Only a thorough plan remembers them,
   // to reach each state once.
   std::vector<RunRequest> After(const RunRecord& run);
@@ -53,6 +57,7 @@ class Plan {
   bool has_skipped_masked_crash_ = false;
   std::vector<RunRequest> first_;
   RatedPlan rated_;
+  std::vector<size_t> required_;
 };
 
 }  // namespace try_

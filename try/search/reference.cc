@@ -13,6 +13,7 @@
 #include "try/oracles/experiments/learn.h"
 #include "try/oracles/reference/outcome.h"
 #include "try/search/endless_deletions.h"
+#include "try/search/selectors.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -58,7 +59,8 @@ absl::Status CheckEvaluated(const RunRecord& record) {
 }
 
 // Returns an error if the workload or the invariants do not fit the reference run.
-absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
+absl::Status CheckInputs(const RunRecord& record, Session& session) {
+  SnapshotStore& snapshots = session.snapshots();
   constexpr int64_t kNotFound = 404;
   const auto missing =
       std::find_if(record.writes.begin(), record.writes.end(), [](const WriteRecord& write) {
@@ -74,7 +76,8 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the rule's state ", point.states(0), " also holds without faults; make it more specific"));
   }
-  if (std::any_of(record.writes.begin(), record.writes.end(),
+  if (NamesInFocus(session.campaign()).empty() &&  // FocusUse checks those.
+      std::any_of(record.writes.begin(), record.writes.end(),
                   std::mem_fn(&WriteRecord::out_of_focus)) &&
       std::none_of(record.writes.begin(), record.writes.end(), IsFaultTarget)) {
     return absl::InvalidArgumentError("focus selects no write of the reference run");
@@ -218,7 +221,7 @@ absl::Status AdoptRun(const RunRecord* run, Session& session, Reference& referen
   SetHealth(*run, judged, session, reference);
   if (run->end != RunRecord::End::kConverged) return FailureOf(*run, reference.health);
   RETURN_IF_ERROR(CheckControllerWrote(*run));
-  if (absl::Status status = CheckInputs(*run, session.snapshots()); !status.ok()) {
+  if (absl::Status status = CheckInputs(*run, session); !status.ok()) {
     reference.health = {};  // Invalid input takes precedence.
     return status;
   }
@@ -231,7 +234,7 @@ absl::Status RunOldVersion(Session& session, Reference& reference) {
   if (record == nullptr) return absl::CancelledError("interrupted");
   absl::Status status =
       record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
-  status.Update(CheckInputs(*record, session.snapshots()));
+  status.Update(CheckInputs(*record, session));
   if (const Violations violations = AllViolationsIn(*record); !violations.empty()) {
     status.Update(absl::InvalidArgumentError("the old version violates the invariant " +
                                              violations[0]->invariant()));
@@ -297,12 +300,23 @@ void PlanExperiments(const RunRecord& run, Session& session, Oracle& oracle) {
   oracle.bookkeeping().set_targets(TargetsOfController(run, session.snapshots()));
 }
 
+// The names of writes are known once the oracle has learned its mask.
+void FocusByNames(const RunRecord& reference, Session& session) {
+  const std::vector<WriteSelector> selectors = NamesInFocus(session.campaign());
+  if (selectors.empty()) return;
+  session.pool().ReviseRecords([selectors, &snapshots = session.snapshots()](RunRecord& run) {
+    ApplyFocus(selectors, run, snapshots);
+  });
+  session.pool().Run(reference.request);
+}
+
 absl::Status FillReference(Session& session, Reference& reference) {
   RETURN_IF_ERROR(AdoptRun(RunWithLearnedShortcuts(session), session, reference));
   const RunRecord& run = *reference.run;
   SnapshotStore& snapshots = session.snapshots();
   reference.oracle = LearnOracle(run, session);
   if (session.was_interrupted()) return absl::CancelledError("interrupted");
+  FocusByNames(run, session);
   PlanExperiments(run, session, *reference.oracle);
   AddOpaqueFiles(run, Rules(RulesOf(session.campaign())), snapshots, reference.rules,
                  reference.health);
@@ -313,8 +327,8 @@ absl::Status FillReference(Session& session, Reference& reference) {
         ProblemsBesideDeletions(run, Rules(RulesOf(session.campaign())), reference.rules);
   }
   reference.targets = TargetsOf(run, snapshots);
-  reference.labels = LabelsOf(run, snapshots);
-  return absl::OkStatus();
+  for (const WriteTarget& target : reference.targets) reference.labels.push_back(LabelOf(target));
+  return CheckSelectors(session.campaign(), session.opened(), reference.targets);
 }
 
 }  // namespace

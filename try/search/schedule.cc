@@ -52,7 +52,7 @@ std::string MissingContextOf(const schedule::Run& run, int index) {
 Fault AsScheduled(Fault fault) {
   fault.clear_stale_writes();
   fault.clear_step_labels();
-  if (fault.trigger().has_write()) fault.mutable_trigger()->mutable_write()->clear_changes();
+  if (fault.trigger().has_write()) fault.mutable_trigger()->mutable_write()->clear_title();
   return fault;
 }
 

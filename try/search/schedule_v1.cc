@@ -32,6 +32,7 @@ void AddFault(schedule_v1::Fault old, bool is_restart, schedule::Run& run) {
   old.mutable_trigger()->clear_during();
   Fault& fault = *run.add_faults() = WithFieldsOf<Fault>(old);
   Trigger& trigger = *fault.mutable_trigger();
+  if (trigger.has_write()) trigger.mutable_write()->clear_changes();
   if (is_restart && trigger.moment() == Trigger::START) trigger.set_moment(Trigger::AT_RESTART);
   if (holder.empty()) return;
   Fault& step = *run.add_faults();

@@ -9,6 +9,8 @@
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
 #include "try/oracles/rules/rules.h"
+#include "try/search/selectors.h"
+#include "try/search/timeline.h"
 
 namespace try_ {
 
@@ -50,6 +52,7 @@ Session::Session(SearchOptions options)
 
 WorkerPoolOptions Session::PoolOptions() {
   WorkerPoolOptions pool = options_.pool;
+  PrepareSelectors(pool.open);
   pool.on_progress = [this] { listener().OnProgress(*this); };
   return pool;
 }
@@ -123,10 +126,11 @@ std::string ProgressOf(Session& session, int64_t others_ms) {
     text = absl::StrCat("replaying the saved triggers; run ", session.pool().runs_done() + 1);
   } else if (now.phase == Activity::Phase::kReference) {
     text = absl::StrCat("executing reference run ", session.pool().runs_done() + 1);
-    if (const RunRecord* run = session.pool().current(); run != nullptr && !run->writes.empty()) {
-      const WriteRecord& last = run->writes.back();
-      absl::StrAppend(&text, "; write ", run->writes.size(), " is \"", last.verb(), " ",
-                      last.kind(), "\"");
+    // Loading a snapshot at a time that varies must not affect the names that later runs learn.
+    const RunRecord* run = session.pool().runs_done() == 0 ? session.pool().current() : nullptr;
+    if (run != nullptr && !run->writes.empty()) {
+      absl::StrAppend(&text, "; write ", run->writes.size(), " is \"",
+                      LabelWithName(*run, run->writes.size() - 1, session.snapshots()), "\"");
     }
   } else if (now.runs_queued == 0) {
     text = "checking the findings";

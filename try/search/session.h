@@ -57,7 +57,8 @@ struct SearchOptions {
   ShardOptions shard = {};
   std::vector<SavedTrigger> triggers = {};
   Environment environment = Environment({});  // That of the campaign's `env`.
-  Listener* listener = nullptr;               // If set, it must outlive the session.
+  bool announces_bugs = true;
+  Listener* listener = nullptr;  // If set, it must outlive the session.
 };
 
 // The work in progress, for the line that reports it.

@@ -12,8 +12,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
 #include "try/faults/lists.h"
+#include "try/state/call_sites.h"
 #include "try/state/targets.h"
 #include "try/state/text.h"
+#include "try/state/write_name.h"
 
 namespace try_ {
 namespace {
@@ -194,10 +196,11 @@ size_t StepOfFault(size_t fault, const RunRecord& run, const StepIndexes& indexe
 
 }  // namespace
 
-std::string LabelWithChanges(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
-  const std::string label = LabelInTimeline(TargetOf(run.writes[index], snapshots));
-  const std::string changes = ChangesBy(run, index, snapshots);
-  return changes.empty() ? label : absl::StrCat(label, " [", changes, "]");
+std::string LabelWithName(const RunRecord& run, size_t index, SnapshotStore& snapshots,
+                          const std::string& function) {
+  WriteTarget target = TargetOf(run.writes[index], snapshots);
+  (*target.mutable_title() = NameOf(run, index, snapshots)).set_function(function);
+  return LabelInTimeline(target);
 }
 
 std::string FirstNewError(const RunRecord& run, const RunRecord& reference) {
@@ -220,6 +223,7 @@ std::vector<HistoryStep> StepsOf(const RunRecord& run, SnapshotStore& snapshots)
   std::vector<HistoryStep> steps;
   RunSteps adder(steps);
   StepIndexes indexes;
+  const CallSites call_sites({&run});
   const auto on_start = [&](const protocol::Start& start) {
     indexes.of_start.push_back(steps.size());
     adder.AddStart(start);
@@ -231,7 +235,8 @@ std::vector<HistoryStep> StepsOf(const RunRecord& run, SnapshotStore& snapshots)
     if (!write.periodic() || IsPoll(write)) {
       const WriteTarget target = TargetOf(write, snapshots);
       if (IsControllers(write)) {
-        adder.AddOwnWrite(write, target, LabelWithChanges(run, at, snapshots));
+        adder.AddOwnWrite(write, target,
+                          LabelWithName(run, at, snapshots, call_sites.FunctionOf(write)));
       } else if (write.faulted()) {
         adder.AddInjectedWrite(write, target);
       } else {

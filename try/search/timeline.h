@@ -38,9 +38,9 @@ struct HistoryStep {
   size_t log_lines = 0;  // The lines of the run's log up to the end of the step; may exceed it.
 };
 
-// Describes the write with this index and the fields that it has changed:
-// "update Task default/a (status) [Ready=True, status.job]".
-std::string LabelWithChanges(const RunRecord& run, size_t index, SnapshotStore& snapshots);
+// Describes the write with this index, without its step: "Task sets `job` (default/a)".
+std::string LabelWithName(const RunRecord& run, size_t index, SnapshotStore& snapshots,
+                          const std::string& function = "");
 
 // Returns a panic or else the first error line of `run` that `reference` does not have, or "".
 std::string FirstNewError(const RunRecord& run, const RunRecord& reference);

@@ -179,6 +179,7 @@ const RunRecord* WorkerPool::Run(const RunRequest& request) {
   if (!job.done && IsInterrupted()) return nullptr;
   if (!job.done) job.record.detail = failed_->message();
   if (job.record.end == RunRecord::End::kError) errors_.insert(job.record.detail);
+  if (revise_ && !std::exchange(job.is_revised, true)) revise_(job.record);
   return &job.record;
 }
 
@@ -331,6 +332,9 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   }
   *run.mutable_environment() = options_.open.environment();
   run.mutable_faults()->Assign(request.faults.begin(), request.faults.end());
+  for (Fault& fault : *run.mutable_faults()) {  // A run must not depend on the name of a function.
+    if (fault.trigger().has_write()) fault.mutable_trigger()->mutable_write()->clear_title();
+  }
   run.set_skipped_versions(request.skipped_versions);
   run.set_skipped_seconds(request.skipped_seconds);
   run.set_extended_step(request.extended_step);

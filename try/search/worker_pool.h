@@ -96,6 +96,9 @@ class WorkerPool final : public Runner {
   void set_known_commits(std::string digest) { known_commits_ = std::move(digest); }
   const std::string& known_commits() const { return known_commits_; }
 
+  // From now on, Run passes each record to `revise` before it first returns it.
+  void ReviseRecords(std::function<void(RunRecord&)> revise) { revise_ = std::move(revise); }
+
   // The record so far of the first sandbox's run; null if it has none.
   const RunRecord* current() const;
   // The real time so far of the oldest run in progress; 0 if there is none.
@@ -112,6 +115,7 @@ class WorkerPool final : public Runner {
     std::optional<Position> position;  // Key in `queue_`; empty once the job has started.
     RunRecord record;
     bool done = false;
+    bool is_revised = false;
     bool was_mispredicted = false;
     uint32_t failures = 0;
   };
@@ -160,6 +164,7 @@ class WorkerPool final : public Runner {
   std::vector<int64_t> longest_wait_ms_;
   std::vector<std::string> locks_;
   std::string known_commits_;
+  std::function<void(RunRecord&)> revise_;
   std::optional<protocol::Opened> opened_;
   std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.
   uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.

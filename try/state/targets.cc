@@ -7,11 +7,12 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "try/state/call_sites.h"
 #include "try/state/positions.h"
+#include "try/state/write_name.h"
 
 namespace try_ {
 namespace {
@@ -56,33 +57,6 @@ std::string OperationText(const WriteTarget& write) {
   return absl::StrCat(
       write.verb(), " ", object,
       write.subresource().empty() ? "" : absl::StrCat(" (", write.subresource(), ")"));
-}
-
-// Returns the first fields that differ, such as "Ready=True, status.job". The only values are the
-// words of a status, which come first.
-std::string ChangesText(const Object& before, const Object& after) {
-  constexpr size_t kListedMax = 3;
-  std::vector<std::string> changes, others;
-  for (const std::string& path : ChangedPaths(before.fields, after.fields)) {
-    if (after.Text(path) == "outdated" && path.ends_with(".observedGeneration"))
-      continue;  // The spec has changed.
-    const std::string word = after.Text(path);
-    const bool is_word =
-        IsWithin(path, "status") && !word.empty() && absl::c_all_of(word, absl::ascii_isalpha);
-    const std::string list = path.substr(0, path.find('['));
-    if (is_word && (list == path || FieldTitle(path) != path)) {
-      changes.push_back(absl::StrCat(FieldTitle(path), "=", word));
-    } else if (!absl::c_linear_search(others, list)) {
-      others.push_back(list);
-    }
-  }
-  if (!changes.empty()) std::erase(others, "status.conditions");  // Reasons and messages.
-  changes.insert(changes.end(), others.begin(), others.end());
-  if (changes.size() > kListedMax) {
-    changes.resize(kListedMax);
-    changes.emplace_back("...");
-  }
-  return absl::StrJoin(changes, ", ");
 }
 
 }  // namespace
@@ -173,32 +147,19 @@ WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snaps
 }
 
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
+  const CallSites call_sites({&record});
   std::vector<WriteTarget> targets;
-  std::set<std::string> labels;
+  std::map<std::string, uint32_t> repetitions;  // By label.
   for (size_t i = 0; i < record.writes.size(); ++i) {
-    if (StartBefore(record, i).position().writes() == i) labels.clear();
+    if (StartBefore(record, i).position().writes() == i) repetitions.clear();
     WriteTarget& target = targets.emplace_back(TargetAt(record, i, snapshots));
-    const bool needs_changes = target.occurrence() > 1 && target.by() == WriteRecord::CONTROLLER &&
-                               IsSignificant(record.writes[i]);
-    if (!needs_changes) continue;
-    target.set_changes(ChangesBy(record, i, snapshots));
-    const bool is_unique = labels.insert(LabelOf(target)).second;
-    if (!is_unique) target.clear_changes();
+    if (target.by() != WriteRecord::CONTROLLER || !IsSignificant(record.writes[i])) continue;
+    WriteName& name = *target.mutable_title() = NameOf(record, i, snapshots);
+    if (name.changes().empty()) continue;
+    name.set_repetition(++repetitions[LabelOf(target)]);
+    name.set_function(call_sites.FunctionOf(record.writes[i]));
   }
   return targets;
-}
-
-std::string ChangesBy(const RunRecord& run, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = run.writes[index];
-  if (write.snapshot().empty() || !IsOneOf(write.verb(), {"update", "patch", "apply"})) return "";
-  const Subject family = snapshots.SubjectOf(write);
-  for (const auto& [subject, after] : snapshots.Get(write.snapshot()).objects) {
-    if (after->family != family || after->name != write.name()) continue;
-    const Object* before = snapshots.Get(StateBefore(run, index)).FindUid(after->uid);
-    const std::string changes = before == nullptr ? "" : ChangesText(*before, *after);
-    if (!changes.empty()) return changes;
-  }
-  return "";
 }
 
 std::string FieldTitle(const std::string& path) {
@@ -218,12 +179,17 @@ std::string Ordinal(uint32_t number) {
 
 std::string LabelWithoutWriter(const WriteTarget& write) {
   if (write.verb().empty()) return "";
-  std::string label = OperationText(write);
-  if (!write.changes().empty()) {
-    absl::StrAppend(&label, " [", write.changes(), "]");
-  } else if (write.occurrence() > 1) {
-    absl::StrAppend(&label, ", ", Ordinal(write.occurrence()), " time");
-  }
+  const WriteName& name = write.title();
+  const bool is_named = !name.changes().empty();
+  std::string label =
+      is_named ? absl::StrCat(write.kind(), " ", TextOf(name)) : OperationText(write);
+  std::vector<std::string> details;
+  if (is_named)
+    details.push_back(write.namespace_() + (write.namespace_().empty() ? "" : "/") + write.name());
+  if (!name.function().empty()) details.push_back("in " + name.function());
+  if (!details.empty()) absl::StrAppend(&label, " (", absl::StrJoin(details, ", "), ")");
+  if (const uint32_t count = is_named ? name.repetition() : write.occurrence(); count > 1)
+    absl::StrAppend(&label, ", ", Ordinal(count), " time");
   if (write.step() > 0) absl::StrAppend(&label, ", after step ", write.step());
   return label;
 }
@@ -236,12 +202,6 @@ std::string LabelOf(const WriteTarget& write) {
       write.verb() != "change")
     return "a Pod: " + label;
   return label;
-}
-
-std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots) {
-  std::vector<std::string> labels;
-  for (const WriteTarget& target : TargetsOf(record, snapshots)) labels.push_back(LabelOf(target));
-  return labels;
 }
 
 std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,

@@ -49,13 +49,9 @@ bool ChangesUncomparedObject(const RunRecord& run, size_t index, SnapshotStore& 
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
 
 // These return the target of one or each write, as protocol::WriteTarget defines it. The occurrence
-// is 0 for a write that changed nothing. Only TargetsOf sets `changes`.
+// is 0 for a write that changed nothing. Only TargetsOf sets `title`.
 WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots);
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);
-
-// Returns the first fields that an update changes, such as "Ready=True, status.job". Returns "" for
-// other writes.
-std::string ChangesBy(const RunRecord& run, size_t index, SnapshotStore& snapshots);
 
 // Returns the type of a condition for its path or that of its status, and otherwise `path`.
 std::string FieldTitle(const std::string& path);
@@ -63,15 +59,11 @@ std::string FieldTitle(const std::string& path);
 // Returns "1st", "2nd" and so on.
 std::string Ordinal(uint32_t number);
 
-// Returns a label such as "patch Job default/a (status) [Ready=True], after step 1", or "" for an
-// empty target. A repetition with the same changes is numbered instead: ", 3rd time".
+// Returns a label such as "create Job default/a-*" or "Task sets `job` (default/a, in Reconcile),
+// after step 1", or "" for an empty target. A repetition is numbered: ", 3rd time".
 std::string LabelOf(const WriteTarget& write);
 // The same without "the user: " or "the cluster: ".
 std::string LabelWithoutWriter(const WriteTarget& write);
-
-// Returns the label of each write's target, such as "create Job default/a-*". Labels are unique
-// among the writes that changed the state.
-std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots);
 
 // Returns, by label, the controller's writes whose last attempt failed with an error other than a
 // conflict. The pointers refer to `record`.

@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
 #include "try/faults/selection.h"
+#include "try/state/write_selector.h"
 
 namespace try_ {
 namespace {
@@ -43,12 +44,18 @@ bool FitsObject(const config::FaultMatch& match, const Fault& fault) {
   return !match.has_object() || (object && Selects(match.object(), *object));
 }
 
+bool FitsName(const config::FaultMatch& match, const Fault& fault) {
+  if (!match.has_write()) return true;
+  const std::optional<WriteSelector> selector = ParseSelector(match.write());
+  return selector && Selects(*selector, fault.trigger().write());
+}
+
 }  // namespace
 
 bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults) {
   return absl::c_any_of(faults, [&](const InjectedFault& injected) {
     const auto fits = [&](const Fault& fault) {
-      return FitsVerb(match, fault) && FitsObject(match, fault);
+      return FitsVerb(match, fault) && FitsObject(match, fault) && FitsName(match, fault);
     };
     const auto fits_write = [&](const WriteTarget& write) {
       Fault at_write = injected.fault;

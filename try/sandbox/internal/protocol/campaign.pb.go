@@ -216,7 +216,8 @@ type Campaign struct {
 	// Decides all random choices: those of the controller, the stubs and the API server, and the
 	// orders in races. The same seed gives the same runs.
 	Seed *uint32 `protobuf:"varint,27,opt,name=seed,def=1" json:"seed,omitempty"`
-	// CEL expressions. Faults are injected only at writes to an object for which one of them holds.
+	// Faults are injected only at the writes that one of these selects: the name of a write, such as
+	// `Task sets job`, or a CEL expression for the written object.
 	Focus []string `protobuf:"bytes,21,rep,name=focus" json:"focus,omitempty"`
 	// The shell command of an older version, which the controller replaces after each write.
 	UpgradeFrom *string `protobuf:"bytes,23,opt,name=upgrade_from,json=upgradeFrom" json:"upgrade_from,omitempty"`
@@ -243,6 +244,12 @@ type Campaign struct {
 	// The first rule that matches decides, and the default rules follow yours. A difference without a
 	// rule is a bug.
 	Rules []*Rule `protobuf:"bytes,34,rep,name=rules" json:"rules,omitempty"`
+	// The checked-in [table of durable writes](table.md), such as `docs/writes.md`. `try` fails if a
+	// row differs.
+	Table *string `protobuf:"bytes,35,opt,name=table" json:"table,omitempty"`
+	// Paths of fields that tell a table's repeated writes apart and describe an ending, such as
+	// `[status.operation.type, status.phase]`.
+	TableFields []string `protobuf:"bytes,36,rep,name=table_fields,json=tableFields" json:"table_fields,omitempty"`
 	// The virtual time without a change after which the cluster has converged.
 	//
 	// With `images`, a cluster that looks finished converges sooner, unless you set this key.
@@ -514,6 +521,20 @@ func (x *Campaign) GetAtMostOnce() []string {
 func (x *Campaign) GetRules() []*Rule {
 	if x != nil {
 		return x.Rules
+	}
+	return nil
+}
+
+func (x *Campaign) GetTable() string {
+	if x != nil && x.Table != nil {
+		return *x.Table
+	}
+	return ""
+}
+
+func (x *Campaign) GetTableFields() []string {
+	if x != nil {
+		return x.TableFields
 	}
 	return nil
 }
@@ -2010,7 +2031,10 @@ type FaultMatch struct {
 	// A fault that lasts, such as `rejected-write`, matches each write that it has hit.
 	Verb *string `protobuf:"bytes,2,opt,name=verb" json:"verb,omitempty"`
 	// A kind or a pattern for the written object. For a fault of reads or watches, their kind.
-	Object        *string `protobuf:"bytes,3,opt,name=object" json:"object,omitempty"`
+	Object *string `protobuf:"bytes,3,opt,name=object" json:"object,omitempty"`
+	// A part of the [write's name](table.md#the-name-of-a-write), such as `Task sets job`, `Task sets
+	// phase to Done` or `Job is created`.
+	Write         *string `protobuf:"bytes,4,opt,name=write" json:"write,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2066,6 +2090,13 @@ func (x *FaultMatch) GetObject() string {
 	return ""
 }
 
+func (x *FaultMatch) GetWrite() string {
+	if x != nil && x.Write != nil {
+		return *x.Write
+	}
+	return ""
+}
+
 var file_try_config_campaign_proto_extTypes = []protoimpl.ExtensionInfo{
 	{
 		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
@@ -2103,7 +2134,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xd8\x10\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xaa\x11\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -2130,9 +2161,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\bNAME,...R\x06faults\x12-\n" +
 	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
 	"\x01NZ\x010b\n" +
-	"1000000000R\x04seed\x12\x1f\n" +
-	"\x05focus\x18\x15 \x03(\tB\t\x82\xb5\x18\x05\n" +
-	"\x03CELR\x05focus\x12!\n" +
+	"1000000000R\x04seed\x12$\n" +
+	"\x05focus\x18\x15 \x03(\tB\x0e\x82\xb5\x18\n" +
+	"\n" +
+	"\bSELECTORR\x05focus\x12!\n" +
 	"\fupgrade_from\x18\x17 \x01(\tR\vupgradeFrom\x125\n" +
 	"\n" +
 	"states_max\x18\x18 \x01(\r:\x042000B\x10\x82\xb5\x18\fZ\x011b\a1000000R\tstatesMax\x12;\n" +
@@ -2142,7 +2174,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06expect\x18  \x03(\tR\x06expect\x12 \n" +
 	"\fat_most_once\x18! \x03(\tR\n" +
 	"atMostOnce\x12'\n" +
-	"\x05rules\x18\" \x03(\v2\x11.try_.config.RuleR\x05rules\x127\n" +
+	"\x05rules\x18\" \x03(\v2\x11.try_.config.RuleR\x05rules\x12\x1c\n" +
+	"\x05table\x18# \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05table\x12-\n" +
+	"\ftable_fields\x18$ \x03(\tB\n" +
+	"\x82\xb5\x18\x06J\x04^[.]R\vtableFields\x127\n" +
 	"\ahorizon\x18( \x01(\t:\x0315mB\x18\x82\xb5\x18\x14\n" +
 	"\bDURATIONZ\x021sb\x04720hR\ahorizon\x12N\n" +
 	"\x04date\x18, \x01(\t:\n" +
@@ -2265,12 +2300,13 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
 	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\x12\n" +
 	"\x04when\x18\a \x03(\tR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xc6\x01\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xb8\x02\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +
 	"\x04kind\x18\x01 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\x04kind\x12q\n" +
 	"\x04verb\x18\x02 \x01(\tB]\x82\xb5\x18YR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04sendR\x03runR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x12)\n" +
-	"\x06object\x18\x03 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object:O\n" +
+	"\x06object\x18\x03 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12p\n" +
+	"\x05write\x18\x04 \x01(\tBZ\x82\xb5\x18VBT^[A-Z][^ ]* ((sets|clears|changes) [^ ]+( to [^ ]+)?|([^ ]+ )?is (created|deleted))$R\x05write:O\n" +
 	"\asetting\x12\x1d.google.protobuf.FieldOptions\x18І\x03 \x01(\v2\x14.try_.config.SettingR\asettingB'Z%stopgap.dev/sandbox/internal/protocol"
 
 var (

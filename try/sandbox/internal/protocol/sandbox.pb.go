@@ -36,6 +36,55 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type WriteName_Change_Verb int32
+
+const (
+	WriteName_Change_SETS    WriteName_Change_Verb = 0
+	WriteName_Change_CLEARS  WriteName_Change_Verb = 1
+	WriteName_Change_CHANGES WriteName_Change_Verb = 2
+)
+
+// Enum value maps for WriteName_Change_Verb.
+var (
+	WriteName_Change_Verb_name = map[int32]string{
+		0: "SETS",
+		1: "CLEARS",
+		2: "CHANGES",
+	}
+	WriteName_Change_Verb_value = map[string]int32{
+		"SETS":    0,
+		"CLEARS":  1,
+		"CHANGES": 2,
+	}
+)
+
+func (x WriteName_Change_Verb) Enum() *WriteName_Change_Verb {
+	p := new(WriteName_Change_Verb)
+	*p = x
+	return p
+}
+
+func (x WriteName_Change_Verb) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (WriteName_Change_Verb) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[0].Descriptor()
+}
+
+func (WriteName_Change_Verb) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[0]
+}
+
+func (x WriteName_Change_Verb) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use WriteName_Change_Verb.Descriptor instead.
+func (WriteName_Change_Verb) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0, 0}
+}
+
 type Trigger_Moment int32
 
 const (
@@ -86,11 +135,11 @@ func (x Trigger_Moment) String() string {
 }
 
 func (Trigger_Moment) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[0].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[1].Descriptor()
 }
 
 func (Trigger_Moment) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[0]
+	return &file_try_sandbox_sandbox_proto_enumTypes[1]
 }
 
 func (x Trigger_Moment) Number() protoreflect.EnumNumber {
@@ -99,7 +148,7 @@ func (x Trigger_Moment) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Trigger_Moment.Descriptor instead.
 func (Trigger_Moment) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13, 0}
 }
 
 type WriteRecord_Writer int32
@@ -138,11 +187,11 @@ func (x WriteRecord_Writer) String() string {
 }
 
 func (WriteRecord_Writer) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[1].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
 }
 
 func (WriteRecord_Writer) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[1]
+	return &file_try_sandbox_sandbox_proto_enumTypes[2]
 }
 
 func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
@@ -151,7 +200,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
 }
 
 type Unreachable_Protocol int32
@@ -190,11 +239,11 @@ func (x Unreachable_Protocol) String() string {
 }
 
 func (Unreachable_Protocol) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
 }
 
 func (Unreachable_Protocol) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[2]
+	return &file_try_sandbox_sandbox_proto_enumTypes[3]
 }
 
 func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
@@ -203,7 +252,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Obstacle_Kind int32
@@ -248,11 +297,11 @@ func (x Obstacle_Kind) String() string {
 }
 
 func (Obstacle_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
 }
 
 func (Obstacle_Kind) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[3]
+	return &file_try_sandbox_sandbox_proto_enumTypes[4]
 }
 
 func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
@@ -261,7 +310,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -301,11 +350,11 @@ func (x ErrorLine_Topic) String() string {
 }
 
 func (ErrorLine_Topic) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
 }
 
 func (ErrorLine_Topic) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[4]
+	return &file_try_sandbox_sandbox_proto_enumTypes[5]
 }
 
 func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
@@ -314,7 +363,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type Streak_End int32
@@ -350,11 +399,11 @@ func (x Streak_End) String() string {
 }
 
 func (Streak_End) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[6].Descriptor()
 }
 
 func (Streak_End) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[5]
+	return &file_try_sandbox_sandbox_proto_enumTypes[6]
 }
 
 func (x Streak_End) Number() protoreflect.EnumNumber {
@@ -363,7 +412,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type Ended_Reason int32
@@ -405,11 +454,11 @@ func (x Ended_Reason) String() string {
 }
 
 func (Ended_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[6].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[7].Descriptor()
 }
 
 func (Ended_Reason) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[6]
+	return &file_try_sandbox_sandbox_proto_enumTypes[7]
 }
 
 func (x Ended_Reason) Number() protoreflect.EnumNumber {
@@ -418,7 +467,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
 }
 
 type Failure_Source int32
@@ -464,11 +513,11 @@ func (x Failure_Source) String() string {
 }
 
 func (Failure_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[7].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[8].Descriptor()
 }
 
 func (Failure_Source) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[7]
+	return &file_try_sandbox_sandbox_proto_enumTypes[8]
 }
 
 func (x Failure_Source) Number() protoreflect.EnumNumber {
@@ -477,7 +526,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54, 0}
 }
 
 type Facts_Field_Type int32
@@ -513,11 +562,11 @@ func (x Facts_Field_Type) String() string {
 }
 
 func (Facts_Field_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[8].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[9].Descriptor()
 }
 
 func (Facts_Field_Type) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[8]
+	return &file_try_sandbox_sandbox_proto_enumTypes[9]
 }
 
 func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
@@ -526,7 +575,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59, 0, 0}
 }
 
 type Request struct {
@@ -1106,7 +1155,8 @@ type OpenRequest struct {
 	Directory string `protobuf:"bytes,8,opt,name=directory,proto3" json:"directory,omitempty"`
 	// Relative paths start here. The default is the sandbox's current directory.
 	WorkingDirectory string          `protobuf:"bytes,9,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
-	Images           []*FetchedImage `protobuf:"bytes,10,rep,name=images,proto3" json:"images,omitempty"` // One for each of `campaign.images`.
+	Images           []*FetchedImage `protobuf:"bytes,10,rep,name=images,proto3" json:"images,omitempty"`                                       // One for each of `campaign.images`.
+	DescribedKinds   []string        `protobuf:"bytes,11,rep,name=described_kinds,json=describedKinds,proto3" json:"described_kinds,omitempty"` // See Opened.kinds.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1207,6 +1257,13 @@ func (x *OpenRequest) GetWorkingDirectory() string {
 func (x *OpenRequest) GetImages() []*FetchedImage {
 	if x != nil {
 		return x.Images
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetDescribedKinds() []string {
+	if x != nil {
+		return x.DescribedKinds
 	}
 	return nil
 }
@@ -1630,10 +1687,9 @@ type WriteTarget struct {
 	Step        int32                  `protobuf:"varint,8,opt,name=step,proto3" json:"step,omitempty"` // As WriteRecord.step.
 	// Counts the matching writes of this step that have WriteRecord.changed set, from 1 at the latest
 	// of Ended.starts. With 0, it is the next match, even if that changes nothing.
-	Occurrence uint32 `protobuf:"varint,9,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
-	// For reports: what a later occurrence changes, such as "Ready=True", if no earlier occurrence
-	// changes the same.
-	Changes       string `protobuf:"bytes,10,opt,name=changes,proto3" json:"changes,omitempty"`
+	Occurrence    uint32     `protobuf:"varint,9,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
+	Changes       string     `protobuf:"bytes,10,opt,name=changes,proto3" json:"changes,omitempty"` // Only in a schedule of version 1.
+	Title         *WriteName `protobuf:"bytes,11,opt,name=title,proto3" json:"title,omitempty"`     // Targets that differ only here are equal.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1738,6 +1794,82 @@ func (x *WriteTarget) GetChanges() string {
 	return ""
 }
 
+func (x *WriteTarget) GetTitle() *WriteName {
+	if x != nil {
+		return x.Title
+	}
+	return nil
+}
+
+// What a write does, for reports and selectors. See try/state/write_name.h.
+type WriteName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Changes       []*WriteName_Change    `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"` // Only an update has any.
+	Creates       bool                   `protobuf:"varint,2,opt,name=creates,proto3" json:"creates,omitempty"`
+	Function      string                 `protobuf:"bytes,3,opt,name=function,proto3" json:"function,omitempty"`      // Of a Go controller.
+	Repetition    uint32                 `protobuf:"varint,4,opt,name=repetition,proto3" json:"repetition,omitempty"` // Counts the writes with these changes, as WriteTarget.occurrence does.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WriteName) Reset() {
+	*x = WriteName{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WriteName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WriteName) ProtoMessage() {}
+
+func (x *WriteName) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WriteName.ProtoReflect.Descriptor instead.
+func (*WriteName) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *WriteName) GetChanges() []*WriteName_Change {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *WriteName) GetCreates() bool {
+	if x != nil {
+		return x.Creates
+	}
+	return false
+}
+
+func (x *WriteName) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *WriteName) GetRepetition() uint32 {
+	if x != nil {
+		return x.Repetition
+	}
+	return 0
+}
+
 // A fault: an action, and the trigger that says when it happens. For example:
 //
 //	action: "rejected-write"
@@ -1784,7 +1916,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1928,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1941,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Fault) GetAction() string {
@@ -1950,7 +2082,7 @@ type Trigger struct {
 
 func (x *Trigger) Reset() {
 	*x = Trigger{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2094,7 @@ func (x *Trigger) String() string {
 func (*Trigger) ProtoMessage() {}
 
 func (x *Trigger) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2107,7 @@ func (x *Trigger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trigger.ProtoReflect.Descriptor instead.
 func (*Trigger) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Trigger) GetMoment() Trigger_Moment {
@@ -2010,7 +2142,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2154,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2167,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Position) GetWrites() uint32 {
@@ -2067,7 +2199,7 @@ type Injection struct {
 
 func (x *Injection) Reset() {
 	*x = Injection{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2211,7 @@ func (x *Injection) String() string {
 func (*Injection) ProtoMessage() {}
 
 func (x *Injection) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2224,7 @@ func (x *Injection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Injection.ProtoReflect.Descriptor instead.
 func (*Injection) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Injection) GetPosition() *Position {
@@ -2138,7 +2270,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2150,7 +2282,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2163,7 +2295,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Start) GetPosition() *Position {
@@ -2218,7 +2350,7 @@ type RunningPod struct {
 
 func (x *RunningPod) Reset() {
 	*x = RunningPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2362,7 @@ func (x *RunningPod) String() string {
 func (*RunningPod) ProtoMessage() {}
 
 func (x *RunningPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2375,7 @@ func (x *RunningPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
 func (*RunningPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RunningPod) GetName() string {
@@ -2302,14 +2434,15 @@ type Opened struct {
 	Webhooks []string `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
 	// Whether the controller runs on the host's file system, where a crash discards only its HOME,
 	// its TMPDIR and its volumes.
-	KeepsFiles    bool `protobuf:"varint,9,opt,name=keeps_files,json=keepsFiles,proto3" json:"keeps_files,omitempty"`
+	KeepsFiles    bool                   `protobuf:"varint,9,opt,name=keeps_files,json=keepsFiles,proto3" json:"keeps_files,omitempty"`
+	Kinds         map[string]*FieldNames `protobuf:"bytes,10,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Those of OpenRequest.described_kinds that are served.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2454,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2467,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -2400,6 +2533,59 @@ func (x *Opened) GetKeepsFiles() bool {
 	return false
 }
 
+func (x *Opened) GetKinds() map[string]*FieldNames {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+// The names of the fields in a kind's schema, at any depth, sorted. "NAME.*" stands for the fields
+// within NAME that the schema leaves open, and "*" for those of the spec or the status.
+type FieldNames struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldNames) Reset() {
+	*x = FieldNames{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldNames) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldNames) ProtoMessage() {}
+
+func (x *FieldNames) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldNames.ProtoReflect.Descriptor instead.
+func (*FieldNames) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *FieldNames) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 // An input file or document that was not applied.
 type SkippedInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2412,7 +2598,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2610,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2623,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2523,7 +2709,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2535,7 +2721,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2548,7 +2734,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2779,7 +2965,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2977,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2990,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Frame) GetFunction() string {
@@ -2846,7 +3032,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +3044,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +3057,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2945,7 +3131,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2957,7 +3143,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2970,7 +3156,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -3093,7 +3279,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3105,7 +3291,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3118,7 +3304,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -3161,7 +3347,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3359,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3372,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -3205,7 +3391,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3403,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3416,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -3291,7 +3477,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3489,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3502,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -3500,7 +3686,7 @@ type Premise struct {
 
 func (x *Premise) Reset() {
 	*x = Premise{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3698,7 @@ func (x *Premise) String() string {
 func (*Premise) ProtoMessage() {}
 
 func (x *Premise) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3711,7 @@ func (x *Premise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Premise.ProtoReflect.Descriptor instead.
 func (*Premise) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Premise) GetInvariant() string {
@@ -3563,7 +3749,7 @@ type StuckPod struct {
 
 func (x *StuckPod) Reset() {
 	*x = StuckPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3575,7 +3761,7 @@ func (x *StuckPod) String() string {
 func (*StuckPod) ProtoMessage() {}
 
 func (x *StuckPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3588,7 +3774,7 @@ func (x *StuckPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckPod.ProtoReflect.Descriptor instead.
 func (*StuckPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StuckPod) GetName() string {
@@ -3633,7 +3819,7 @@ type Guess struct {
 
 func (x *Guess) Reset() {
 	*x = Guess{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3831,7 @@ func (x *Guess) String() string {
 func (*Guess) ProtoMessage() {}
 
 func (x *Guess) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3844,7 @@ func (x *Guess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guess.ProtoReflect.Descriptor instead.
 func (*Guess) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Guess) GetCall() string {
@@ -3707,7 +3893,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3719,7 +3905,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3732,7 +3918,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -3808,7 +3994,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +4006,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +4019,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -3883,7 +4069,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3895,7 +4081,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3908,7 +4094,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3937,7 +4123,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3949,7 +4135,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3962,7 +4148,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -4009,7 +4195,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4207,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4220,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -4119,7 +4305,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4317,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4330,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -4182,7 +4368,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4380,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4393,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -4263,7 +4449,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4461,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +4474,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -4410,7 +4596,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4608,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4621,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Condition) GetType() string {
@@ -4485,7 +4671,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4497,7 +4683,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4510,7 +4696,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4546,7 +4732,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +4744,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +4757,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4608,7 +4794,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +4806,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +4819,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4679,7 +4865,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4691,7 +4877,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4704,7 +4890,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4756,7 +4942,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4768,7 +4954,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4781,7 +4967,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -4818,7 +5004,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4830,7 +5016,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4843,7 +5029,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4892,7 +5078,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +5090,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +5103,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4994,7 +5180,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5006,7 +5192,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5019,7 +5205,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -5087,7 +5273,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5285,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5298,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -5298,7 +5484,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5310,7 +5496,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5323,7 +5509,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -5382,7 +5568,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5394,7 +5580,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5407,7 +5593,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5544,7 +5730,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +5742,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +5755,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5643,7 +5829,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5655,7 +5841,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5668,7 +5854,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5726,7 +5912,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +5924,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +5937,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -5820,7 +6006,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5832,7 +6018,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5845,7 +6031,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -5979,7 +6165,7 @@ type CreatedObject struct {
 
 func (x *CreatedObject) Reset() {
 	*x = CreatedObject{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5991,7 +6177,7 @@ func (x *CreatedObject) String() string {
 func (*CreatedObject) ProtoMessage() {}
 
 func (x *CreatedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6004,7 +6190,7 @@ func (x *CreatedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatedObject.ProtoReflect.Descriptor instead.
 func (*CreatedObject) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CreatedObject) GetKey() string {
@@ -6040,7 +6226,7 @@ type OwnPod struct {
 
 func (x *OwnPod) Reset() {
 	*x = OwnPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6052,7 +6238,7 @@ func (x *OwnPod) String() string {
 func (*OwnPod) ProtoMessage() {}
 
 func (x *OwnPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6065,7 +6251,7 @@ func (x *OwnPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
 func (*OwnPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *OwnPod) GetInitialized() uint32 {
@@ -6095,7 +6281,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6107,7 +6293,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6120,7 +6306,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -6191,7 +6377,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6203,7 +6389,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6216,7 +6402,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -6338,6 +6524,74 @@ func (x *Facts) GetFieldOwners() string {
 	return ""
 }
 
+type WriteName_Change struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Verb          WriteName_Change_Verb  `protobuf:"varint,1,opt,name=verb,proto3,enum=try_.protocol.WriteName_Change_Verb" json:"verb,omitempty"`
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`   // Without the keys of list items. A condition's type counts as a field.
+	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"` // The end of `path` that the name shows.
+	Word          string                 `protobuf:"bytes,4,opt,name=word,proto3" json:"word,omitempty"`   // The new value, if it is a word in a status or a label.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WriteName_Change) Reset() {
+	*x = WriteName_Change{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WriteName_Change) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WriteName_Change) ProtoMessage() {}
+
+func (x *WriteName_Change) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WriteName_Change.ProtoReflect.Descriptor instead.
+func (*WriteName_Change) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0}
+}
+
+func (x *WriteName_Change) GetVerb() WriteName_Change_Verb {
+	if x != nil {
+		return x.Verb
+	}
+	return WriteName_Change_SETS
+}
+
+func (x *WriteName_Change) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *WriteName_Change) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *WriteName_Change) GetWord() string {
+	if x != nil {
+		return x.Word
+	}
+	return ""
+}
+
 // Starts a program with the controller's environment and account.
 type ControlRequest_Start struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -6350,7 +6604,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6362,7 +6616,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6375,7 +6629,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -6404,7 +6658,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6416,7 +6670,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6429,7 +6683,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -6464,7 +6718,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6476,7 +6730,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6489,7 +6743,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6556,7 +6810,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04user\x18\a \x01(\tR\x04user\x12+\n" +
 	"\x11working_directory\x18\b \x01(\tR\x10workingDirectory\x12\x1f\n" +
 	"\vstop_signal\x18\t \x01(\tR\n" +
-	"stopSignal\"\xe8\x03\n" +
+	"stopSignal\"\x91\x04\n" +
 	"\vOpenRequest\x121\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x15.try_.config.CampaignR\bcampaign\x12\x16\n" +
 	"\x06bundle\x18\x02 \x03(\tR\x06bundle\x12!\n" +
@@ -6568,7 +6822,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\tdirectory\x18\b \x01(\tR\tdirectory\x12+\n" +
 	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x123\n" +
 	"\x06images\x18\n" +
-	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
+	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x12'\n" +
+	"\x0fdescribed_kinds\x18\v \x03(\tR\x0edescribedKinds\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf7\x05\n" +
@@ -6611,7 +6866,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"kubeconfig\x18\x02 \x01(\tR\n" +
-	"kubeconfig\"\xa0\x02\n" +
+	"kubeconfig\"\xd0\x02\n" +
 	"\vWriteTarget\x121\n" +
 	"\x02by\x18\x01 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x12\n" +
 	"\x04verb\x18\x02 \x01(\tR\x04verb\x12\x14\n" +
@@ -6625,7 +6880,25 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"occurrence\x18\t \x01(\rR\n" +
 	"occurrence\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\tR\achanges\"\xb4\x04\n" +
+	" \x01(\tR\achanges\x12.\n" +
+	"\x05title\x18\v \x01(\v2\x18.try_.protocol.WriteNameR\x05title\"\xca\x02\n" +
+	"\tWriteName\x129\n" +
+	"\achanges\x18\x01 \x03(\v2\x1f.try_.protocol.WriteName.ChangeR\achanges\x12\x18\n" +
+	"\acreates\x18\x02 \x01(\bR\acreates\x12\x1a\n" +
+	"\bfunction\x18\x03 \x01(\tR\bfunction\x12\x1e\n" +
+	"\n" +
+	"repetition\x18\x04 \x01(\rR\n" +
+	"repetition\x1a\xab\x01\n" +
+	"\x06Change\x128\n" +
+	"\x04verb\x18\x01 \x01(\x0e2$.try_.protocol.WriteName.Change.VerbR\x04verb\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\x12\x12\n" +
+	"\x04word\x18\x04 \x01(\tR\x04word\")\n" +
+	"\x04Verb\x12\b\n" +
+	"\x04SETS\x10\x00\x12\n" +
+	"\n" +
+	"\x06CLEARS\x10\x01\x12\v\n" +
+	"\aCHANGES\x10\x02\"\xb4\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -6687,7 +6960,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x19\n" +
-	"\bis_given\x18\x06 \x01(\bR\aisGiven\"\xb4\x02\n" +
+	"\bis_given\x18\x06 \x01(\bR\aisGiven\"\xc1\x03\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -6698,7 +6971,16 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\x12\x1a\n" +
 	"\bwebhooks\x18\b \x03(\tR\bwebhooks\x12\x1f\n" +
 	"\vkeeps_files\x18\t \x01(\bR\n" +
-	"keepsFiles\"V\n" +
+	"keepsFiles\x126\n" +
+	"\x05kinds\x18\n" +
+	" \x03(\v2 .try_.protocol.Opened.KindsEntryR\x05kinds\x1aS\n" +
+	"\n" +
+	"KindsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.try_.protocol.FieldNamesR\x05value:\x028\x01\"\"\n" +
+	"\n" +
+	"FieldNames\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"V\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
@@ -7158,189 +7440,199 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 	return file_try_sandbox_sandbox_proto_rawDescData
 }
 
-var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
-	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
-	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
-	(Unreachable_Protocol)(0),      // 2: try_.protocol.Unreachable.Protocol
-	(Obstacle_Kind)(0),             // 3: try_.protocol.Obstacle.Kind
-	(ErrorLine_Topic)(0),           // 4: try_.protocol.ErrorLine.Topic
-	(Streak_End)(0),                // 5: try_.protocol.Streak.End
-	(Ended_Reason)(0),              // 6: try_.protocol.Ended.Reason
-	(Failure_Source)(0),            // 7: try_.protocol.Failure.Source
-	(Facts_Field_Type)(0),          // 8: try_.protocol.Facts.Field.Type
-	(*Request)(nil),                // 9: try_.protocol.Request
-	(*InterruptRequest)(nil),       // 10: try_.protocol.InterruptRequest
-	(*Response)(nil),               // 11: try_.protocol.Response
-	(*Heartbeat)(nil),              // 12: try_.protocol.Heartbeat
-	(*FetchedImage)(nil),           // 13: try_.protocol.FetchedImage
-	(*OpenRequest)(nil),            // 14: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 15: try_.protocol.RunRequest
-	(*Recorded)(nil),               // 16: try_.protocol.Recorded
-	(*PauseRequest)(nil),           // 17: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 18: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 19: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 20: try_.protocol.Fault
-	(*Trigger)(nil),                // 21: try_.protocol.Trigger
-	(*Position)(nil),               // 22: try_.protocol.Position
-	(*Injection)(nil),              // 23: try_.protocol.Injection
-	(*Start)(nil),                  // 24: try_.protocol.Start
-	(*RunningPod)(nil),             // 25: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 26: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 27: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 28: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 29: try_.protocol.Frame
-	(*PodGroup)(nil),               // 30: try_.protocol.PodGroup
-	(*Converged)(nil),              // 31: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 32: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 33: try_.protocol.Question
-	(*Answer)(nil),                 // 34: try_.protocol.Answer
-	(*Observations)(nil),           // 35: try_.protocol.Observations
-	(*Premise)(nil),                // 36: try_.protocol.Premise
-	(*StuckPod)(nil),               // 37: try_.protocol.StuckPod
-	(*Guess)(nil),                  // 38: try_.protocol.Guess
-	(*Unreachable)(nil),            // 39: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 40: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 41: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 42: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 43: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 44: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 45: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 46: try_.protocol.ObjectView
-	(*Condition)(nil),              // 47: try_.protocol.Condition
-	(*Obstacle)(nil),               // 48: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 49: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 50: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 51: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 52: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 53: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 54: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 55: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 56: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 57: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 58: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 59: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 60: try_.protocol.Controlled
-	(*Failure)(nil),                // 61: try_.protocol.Failure
-	(*Snapshot)(nil),               // 62: try_.protocol.Snapshot
-	(*CreatedObject)(nil),          // 63: try_.protocol.CreatedObject
-	(*OwnPod)(nil),                 // 64: try_.protocol.OwnPod
-	(*ExecRecord)(nil),             // 65: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 66: try_.protocol.Facts
-	nil,                            // 67: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 68: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 69: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 70: try_.protocol.ControlRequest.Cluster
-	nil,                            // 71: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 72: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 73: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 74: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 75: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 76: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 77: try_.config.Campaign
-	(*Step)(nil),                   // 78: try_.config.Step
+	(WriteName_Change_Verb)(0),     // 0: try_.protocol.WriteName.Change.Verb
+	(Trigger_Moment)(0),            // 1: try_.protocol.Trigger.Moment
+	(WriteRecord_Writer)(0),        // 2: try_.protocol.WriteRecord.Writer
+	(Unreachable_Protocol)(0),      // 3: try_.protocol.Unreachable.Protocol
+	(Obstacle_Kind)(0),             // 4: try_.protocol.Obstacle.Kind
+	(ErrorLine_Topic)(0),           // 5: try_.protocol.ErrorLine.Topic
+	(Streak_End)(0),                // 6: try_.protocol.Streak.End
+	(Ended_Reason)(0),              // 7: try_.protocol.Ended.Reason
+	(Failure_Source)(0),            // 8: try_.protocol.Failure.Source
+	(Facts_Field_Type)(0),          // 9: try_.protocol.Facts.Field.Type
+	(*Request)(nil),                // 10: try_.protocol.Request
+	(*InterruptRequest)(nil),       // 11: try_.protocol.InterruptRequest
+	(*Response)(nil),               // 12: try_.protocol.Response
+	(*Heartbeat)(nil),              // 13: try_.protocol.Heartbeat
+	(*FetchedImage)(nil),           // 14: try_.protocol.FetchedImage
+	(*OpenRequest)(nil),            // 15: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 16: try_.protocol.RunRequest
+	(*Recorded)(nil),               // 17: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 18: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 19: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 20: try_.protocol.WriteTarget
+	(*WriteName)(nil),              // 21: try_.protocol.WriteName
+	(*Fault)(nil),                  // 22: try_.protocol.Fault
+	(*Trigger)(nil),                // 23: try_.protocol.Trigger
+	(*Position)(nil),               // 24: try_.protocol.Position
+	(*Injection)(nil),              // 25: try_.protocol.Injection
+	(*Start)(nil),                  // 26: try_.protocol.Start
+	(*RunningPod)(nil),             // 27: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 28: try_.protocol.Opened
+	(*FieldNames)(nil),             // 29: try_.protocol.FieldNames
+	(*SkippedInput)(nil),           // 30: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 31: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 32: try_.protocol.Frame
+	(*PodGroup)(nil),               // 33: try_.protocol.PodGroup
+	(*Converged)(nil),              // 34: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 35: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 36: try_.protocol.Question
+	(*Answer)(nil),                 // 37: try_.protocol.Answer
+	(*Observations)(nil),           // 38: try_.protocol.Observations
+	(*Premise)(nil),                // 39: try_.protocol.Premise
+	(*StuckPod)(nil),               // 40: try_.protocol.StuckPod
+	(*Guess)(nil),                  // 41: try_.protocol.Guess
+	(*Unreachable)(nil),            // 42: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 43: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 44: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 45: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 46: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 47: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 48: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 49: try_.protocol.ObjectView
+	(*Condition)(nil),              // 50: try_.protocol.Condition
+	(*Obstacle)(nil),               // 51: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 52: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 53: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 54: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 55: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 56: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 57: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 58: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 59: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 60: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 61: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 62: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 63: try_.protocol.Controlled
+	(*Failure)(nil),                // 64: try_.protocol.Failure
+	(*Snapshot)(nil),               // 65: try_.protocol.Snapshot
+	(*CreatedObject)(nil),          // 66: try_.protocol.CreatedObject
+	(*OwnPod)(nil),                 // 67: try_.protocol.OwnPod
+	(*ExecRecord)(nil),             // 68: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 69: try_.protocol.Facts
+	nil,                            // 70: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 71: try_.protocol.RunRequest.EnvironmentEntry
+	(*WriteName_Change)(nil),       // 72: try_.protocol.WriteName.Change
+	nil,                            // 73: try_.protocol.Opened.KindsEntry
+	(*ControlRequest_Start)(nil),   // 74: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 75: try_.protocol.ControlRequest.Cluster
+	nil,                            // 76: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 77: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 78: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 79: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 80: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 81: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 82: try_.config.Campaign
+	(*Step)(nil),                   // 83: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	14, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	15, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	58, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	17, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	10, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	34, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	26, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	28, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	31, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	33, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	56, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	61, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	60, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	18, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	16, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	12, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
-	13, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	77, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	67, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	13, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	68, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	20, // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
-	78, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
-	21, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	0,  // 25: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	19, // 26: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	22, // 27: try_.protocol.Injection.position:type_name -> try_.protocol.Position
-	22, // 28: try_.protocol.Start.position:type_name -> try_.protocol.Position
-	27, // 29: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 30: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	57, // 31: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	30, // 32: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	25, // 33: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	29, // 34: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	57, // 35: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	32, // 36: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	30, // 37: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	25, // 38: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	43, // 39: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	43, // 40: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	50, // 41: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	49, // 42: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	52, // 43: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	53, // 44: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	54, // 45: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	54, // 46: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
-	55, // 47: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	39, // 48: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	37, // 49: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
-	38, // 50: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
-	42, // 51: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	41, // 52: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	40, // 53: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	36, // 54: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
-	2,  // 55: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	43, // 56: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	28, // 57: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	46, // 58: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	57, // 59: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	54, // 60: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	45, // 61: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	57, // 62: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	30, // 63: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	44, // 64: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	47, // 65: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	48, // 66: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	3,  // 67: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	4,  // 68: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	49, // 69: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	51, // 70: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	5,  // 71: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	51, // 72: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	6,  // 73: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	35, // 74: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	23, // 75: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
-	24, // 76: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
-	69, // 77: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	59, // 78: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	59, // 79: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	70, // 80: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	59, // 81: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	59, // 82: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	71, // 83: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	72, // 84: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	7,  // 85: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	73, // 86: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	74, // 87: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	65, // 88: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	75, // 89: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	64, // 90: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
-	63, // 91: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
-	76, // 92: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	8,  // 93: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	15, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	16, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	61, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	18, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	11, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
+	37, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	28, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	31, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	34, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	36, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	59, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	64, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	63, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	19, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	17, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	13, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
+	14, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
+	82, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	70, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	14, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
+	71, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	22, // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
+	83, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	2,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
+	21, // 24: try_.protocol.WriteTarget.title:type_name -> try_.protocol.WriteName
+	72, // 25: try_.protocol.WriteName.changes:type_name -> try_.protocol.WriteName.Change
+	23, // 26: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
+	1,  // 27: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	20, // 28: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	24, // 29: try_.protocol.Injection.position:type_name -> try_.protocol.Position
+	24, // 30: try_.protocol.Start.position:type_name -> try_.protocol.Position
+	30, // 31: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	73, // 32: try_.protocol.Opened.kinds:type_name -> try_.protocol.Opened.KindsEntry
+	2,  // 33: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	60, // 34: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	33, // 35: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	27, // 36: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	32, // 37: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	60, // 38: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	35, // 39: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	33, // 40: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	27, // 41: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	46, // 42: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	46, // 43: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	53, // 44: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	52, // 45: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	55, // 46: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	56, // 47: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	57, // 48: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	57, // 49: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
+	58, // 50: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	42, // 51: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	40, // 52: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
+	41, // 53: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	45, // 54: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	44, // 55: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	43, // 56: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	39, // 57: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
+	3,  // 58: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	46, // 59: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	31, // 60: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	49, // 61: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	60, // 62: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	57, // 63: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	48, // 64: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	60, // 65: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	33, // 66: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	47, // 67: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	50, // 68: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	51, // 69: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	4,  // 70: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	5,  // 71: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	52, // 72: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	54, // 73: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	6,  // 74: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	54, // 75: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	7,  // 76: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	38, // 77: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	25, // 78: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
+	26, // 79: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
+	74, // 80: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	62, // 81: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	62, // 82: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	75, // 83: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	62, // 84: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	62, // 85: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	76, // 86: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	77, // 87: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	8,  // 88: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	78, // 89: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	79, // 90: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	68, // 91: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	80, // 92: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	67, // 93: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	66, // 94: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
+	81, // 95: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	0,  // 96: try_.protocol.WriteName.Change.verb:type_name -> try_.protocol.WriteName.Change.Verb
+	29, // 97: try_.protocol.Opened.KindsEntry.value:type_name -> try_.protocol.FieldNames
+	9,  // 98: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -7374,7 +7666,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[49].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[51].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -7388,8 +7680,8 @@ func file_try_sandbox_sandbox_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
-			NumEnums:      9,
-			NumMessages:   68,
+			NumEnums:      10,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

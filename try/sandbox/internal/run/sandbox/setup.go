@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,6 +26,7 @@ import (
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/node/stubs"
+	"stopgap.dev/sandbox/internal/observe/facts"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/run/install"
@@ -96,7 +98,21 @@ func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 		Webhooks:       s.webhooks.Routes,
 		KeepsFiles:     s.mountErr != nil,
 		VirtualClock:   s.world.Virtual(),
+		Kinds:          s.describeKinds(q.DescribedKinds),
 	})
+}
+
+// describeKinds returns the value of Opened.kinds.
+func (s *sandbox) describeKinds(names []string) map[string]*protocol.FieldNames {
+	kinds := map[string]*protocol.FieldNames{}
+	for _, name := range names {
+		kind, _, _ := strings.Cut(name, ".")
+		if mapping, err := s.kinds.Named(name); err == nil && mapping.GroupVersionKind.Kind == kind {
+			objects := slices.Concat(s.snapshots.Hidden(), s.snapshots.Objects())
+			kinds[name] = &protocol.FieldNames{Names: facts.FieldNames(mapping.GroupVersionKind, objects)}
+		}
+	}
+	return kinds
 }
 
 func (u *setUp) readInput() (err error) {
