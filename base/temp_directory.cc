@@ -15,6 +15,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace base {
 namespace {
@@ -75,6 +76,18 @@ void RemoveAbandoned(const std::string& parent) {
 }
 
 }  // namespace
+
+std::vector<std::string> TempDirectory::DefaultParents() {
+  const char* chosen = std::getenv("TMPDIR");
+  if (chosen == nullptr || *chosen == '\0') return {"/dev/shm", "/tmp"};
+  std::error_code error;
+  return {std::filesystem::absolute(chosen, error)};
+}
+
+std::string TempDirectory::FailureText() {
+  return absl::StrCat("cannot create a directory in ", absl::StrJoin(DefaultParents(), " or "),
+                      "; set TMPDIR to a writable directory");
+}
 
 TempDirectory::TempDirectory(const std::vector<std::string>& parents) {
   for (const std::string& parent : parents) RemoveAbandoned(parent);

@@ -12,10 +12,15 @@ class TempDirectory {
  public:
   // Creates the directory in the first usable one of `parents`, preferring those with 512 MiB free.
   // Also deletes directories that killed Stopgap processes left in any of them.
-  explicit TempDirectory(const std::vector<std::string>& parents = {"/dev/shm", "/tmp"});
+  explicit TempDirectory(const std::vector<std::string>& parents = DefaultParents());
   ~TempDirectory();
   TempDirectory(const TempDirectory&) = delete;
   TempDirectory& operator=(const TempDirectory&) = delete;
+
+  // Returns $TMPDIR, or else /dev/shm and /tmp.
+  static std::vector<std::string> DefaultParents();
+  // Returns the error message for a directory that could not be created there.
+  static std::string FailureText();
 
   const std::string& name() const { return name_; }  // The path; empty if creation failed.
 

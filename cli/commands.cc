@@ -181,7 +181,6 @@ absl::StatusOr<int> CannotReplay(const ReplayFlags& flags, const absl::Status& e
 }
 
 absl::StatusOr<reports::Result> ReadShards(const reports::MergeOptions& options) {
-  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   ASSIGN_OR_RETURN(reports::Result merged, reports::MergeFiles(options.files));
   if (merged.has_gate() && !options.outputs.table.empty())
@@ -231,6 +230,18 @@ Flag AddDesign(const Command& command, std::string& design) {
 int PrintHelp(const HelpText& help) {
   std::fputs(help.text.c_str(), stdout);
   return base::kExitOk;
+}
+
+absl::StatusOr<int> WithReports(const reports::OutputFiles& outputs, const std::string& command,
+                                const std::vector<std::string>& inputs,
+                                absl::FunctionRef<absl::StatusOr<int>()> run) {
+  RETURN_IF_ERROR(reports::CheckOutputs(outputs, inputs));
+  reports::WriteFailure(outputs, command, "the command has not finished", /*only_replaces=*/true);
+  const absl::StatusOr<int> code = run();
+  if (!code.ok())
+    reports::WriteFailure(outputs, command, std::string(code.status().message()),
+                          /*only_replaces=*/true);
+  return code;
 }
 
 int ExitCodeOf(const absl::StatusOr<int>& code) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -94,6 +95,12 @@ Flag AddDesign(const Command& command, std::string& design);
 
 // Prints `help` and returns kExitOk.
 int PrintHelp(const HelpText& help);
+
+// Runs a command that writes `outputs`, so that no earlier report outlasts it however it ends. No
+// output may be one of `inputs`.
+absl::StatusOr<int> WithReports(const reports::OutputFiles& outputs, const std::string& command,
+                                const std::vector<std::string>& inputs,
+                                absl::FunctionRef<absl::StatusOr<int>()> run);
 
 // Returns `code`. Prints an error to standard error, and returns kExitUsage for it.
 int ExitCodeOf(const absl::StatusOr<int>& code);

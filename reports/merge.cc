@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -55,13 +54,9 @@ std::string FirstDifference(const Shard& a, const Shard& b) {
   return "";
 }
 
-// Returns whether `try` would drop the finding, or save it outside its directory.
+// Returns whether `try` would drop the finding.
 bool IsMalformedFinding(const CauseReport* finding) {
-  const auto is_path = [](const CauseReport::File& file) {
-    return absl::StrContains(file.suffix(), '/');
-  };
-  return finding->shard().roots().empty() || finding->seen_in().empty() ||
-         absl::c_any_of(finding->files(), is_path);
+  return finding->shard().roots().empty() || finding->seen_in().empty();
 }
 
 // Returns whether the shard lacks a part that its verdict rests on, or has a malformed finding.

@@ -11,6 +11,7 @@
 #include "gate/gate.h"
 #include "gate/table.h"
 #include "gate/witness.h"
+#include "reports/result.h"
 
 namespace cli::gate_program {
 namespace {
@@ -18,7 +19,10 @@ namespace {
 struct Dispatcher {
   using ExitCode = absl::StatusOr<int>;
   ExitCode operator()(const HelpText& help) const { return PrintHelp(help); }
-  ExitCode operator()(const gate::GateOptions& options) const { return gate::RunGate(options); }
+  ExitCode operator()(const gate::GateOptions& options) const {
+    return WithReports(options.outputs, reports::kGateCommand, {},
+                       [&] { return gate::RunGate(options); });
+  }
   ExitCode operator()(const gate::WitnessOptions& options) const {
     return gate::RunWitness(options);
   }
@@ -32,9 +36,11 @@ struct Dispatcher {
     return RunReplay(flags);
   }
   ExitCode operator()(const reports::MergeOptions& options) const {
-    ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));
-    if (!merged.has_gate()) return base::UsageError("expected shards of `gate`");
-    return gate::FinishMerged(options, std::move(*merged.mutable_gate()));
+    return WithReports(options.outputs, reports::kGateCommand, options.files, [&]() -> ExitCode {
+      ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));
+      if (!merged.has_gate()) return base::UsageError("expected shards of `gate`");
+      return gate::FinishMerged(options, std::move(*merged.mutable_gate()));
+    });
   }
 };
 
@@ -47,7 +53,6 @@ int RunCommand(const std::vector<std::string>& arguments) {
 }
 
 absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay& then) {
-  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, {flags.file}));
   if (flags.pause_at) return base::UsageError("--pause-at needs a schedule of `try`; use --step");
   const gate::ReplayOptions options = {.file = flags.file,
                                        .design = flags.design,
@@ -57,7 +62,8 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay&
                                        .debug = flags.debug,
                                        .save_regression = flags.save_regression,
                                        .outputs = flags.outputs};
-  const absl::StatusOr<int> code = gate::RunReplay(options, then);
+  const absl::StatusOr<int> code = WithReports(flags.outputs, "stopgap replay", {flags.file},
+                                               [&] { return gate::RunReplay(options, then); });
   // `git bisect run` would take a changed convention for the bug.
   if (flags.bisect && code.ok() && *code == base::kExitStale) return base::kExitOk;
   return code.ok() ? code : CannotReplay(flags, code.status());

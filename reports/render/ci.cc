@@ -14,6 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "base/sha256.h"
 #include "base/version.h"
 #include "reports/render/colour.h"
 #include "reports/render/details.h"
@@ -68,15 +69,20 @@ std::string FileToEdit(const ChangeReport& change) {
 
 // --- JUnit -----------------------------------------------------------------------------------
 
-// Escapes text for XML. Control characters become spaces because XML cannot represent them.
+// Escapes text for XML. It cannot represent control characters, nor two of the noncharacters.
 std::string Xml(const std::string& text) {
   std::string plain;
   for (const char c : text) {
     const bool control = static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\t';
     plain += control ? ' ' : c;
   }
-  return absl::StrReplaceAll(
-      plain, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"\n", "&#10;"}});
+  return absl::StrReplaceAll(plain, {{"\uFFFE", "\uFFFD"},
+                                     {"\uFFFF", "\uFFFD"},
+                                     {"&", "&amp;"},
+                                     {"<", "&lt;"},
+                                     {">", "&gt;"},
+                                     {"\"", "&quot;"},
+                                     {"\n", "&#10;"}});
 }
 
 std::string TestCase(const Result& result, const Check& check) {
@@ -183,6 +189,9 @@ sarif::Result SarifResult(const CauseReport& cause, const std::string& details) 
   }
   AddFlow(cause.timeline(), result);
   (*result.mutable_partial_fingerprints())["stopgapCause/v1"] = FingerprintOf(cause);
+  // GitHub would otherwise hash the line, which several findings may share.
+  (*result.mutable_partial_fingerprints())["primaryLocationLineHash"] =
+      base::Sha256Hex(FingerprintOf(cause)).substr(0, 16) + ":1";
   return result;
 }
 

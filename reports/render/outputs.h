@@ -28,9 +28,13 @@ struct MergeOptions {
 };
 
 // Checks the output paths, so that a command can fail before a long search. Returns an error if
-// one is not writable, is named twice or is among `other_files`, or if --json would overwrite a
-// file that is not JSON.
+// one is not writable, is named twice or is among `other_files`, or if it would overwrite a
+// file that is no report of its format.
 absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> other_files = {});
+
+// Writes reports that say why `command` has no verdict. With `only_replaces`, it creates no file.
+void WriteFailure(OutputFiles files, const std::string& command, const std::string& reason,
+                  bool only_replaces = false);
 
 // Writes `text` to `file`. On failure prints a warning and returns false.
 bool WriteOrWarn(const std::string& file, const std::string& text);

@@ -34,16 +34,26 @@ TEST(ScheduleDirectoryTest, NumbersRunsAndLinksTheLatest) {
   EXPECT_TRUE(absl::StrContains(testing::internal::GetCapturedStderr(), "/dev/null/runs"));
 }
 
-TEST(OutputsTest, JsonNeverReplacesAnotherKindOfFile) {
-  OutputFiles files;
-  files.json = testing::TempDir() + "/report";
-  ASSERT_TRUE(base::WriteFile(files.json, "family: SCHEMA\n").ok());
-  EXPECT_TRUE(absl::StrContains(CheckOutputs(files).message(), "not a JSON report"));
-  for (const char* bytes : {"", "{}"}) {
-    ASSERT_TRUE(base::WriteFile(files.json, bytes).ok());
-    EXPECT_TRUE(CheckOutputs(files).ok()) << bytes;
+TEST(OutputsTest, AReportReplacesOnlyAReportOfItsFormat) {
+  for (const auto format : {&OutputFiles::json, &OutputFiles::junit, &OutputFiles::sarif,
+                            &OutputFiles::html, &OutputFiles::summary}) {
+    OutputFiles files;
+    files.*format = testing::TempDir() + "/report";
+    for (const char* input : {"family: SCHEMA\n", R"({"kind": "ConfigMap"})", "# Notes\n"}) {
+      ASSERT_TRUE(base::WriteFile(files.*format, input).ok());
+      EXPECT_TRUE(absl::StrContains(CheckOutputs(files).message(), "refusing to overwrite"));
+    }
+    ASSERT_TRUE(base::WriteFile(files.*format, "").ok());
+    EXPECT_TRUE(CheckOutputs(files).ok());
+    ASSERT_TRUE(WriteOutputs(files, NewResult(kTryCommand)));
+    EXPECT_EQ(CheckOutputs(files), absl::OkStatus());
   }
-  files.html = testing::TempDir() + "/./report";
+}
+
+TEST(OutputsTest, TwoReportsCannotShareAFile) {
+  OutputFiles files;
+  files.json = testing::TempDir() + "/shared";
+  files.html = testing::TempDir() + "/./shared";
   EXPECT_TRUE(absl::StrContains(CheckOutputs(files).message(), "named twice"));
 }
 

@@ -47,7 +47,6 @@ Result Slim(const Result& result) {
   }
   for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings()}) {
     for (CauseReport& finding : *findings) {
-      finding.clear_files();
       if (finding.has_comparison()) finding.clear_timeline();
     }
   }

@@ -5,6 +5,7 @@
 
 #include "base/command.h"
 #include "base/status_macros.h"
+#include "reports/result.h"
 #include "try/cli/flags.h"
 #include "try/commands/check.h"
 #include "try/commands/init.h"
@@ -33,7 +34,6 @@ absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
   }
   std::vector<std::string> paths = {flags.file};
   paths.insert(paths.end(), flags.more_files.begin(), flags.more_files.end());
-  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, paths));
   return try_::ReplayOptions{.test = std::move(test),
                              .paths = paths,
                              .save_regression = flags.save_regression,
@@ -50,7 +50,8 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
         "--step, --debug, --blame, --live and --design need a schedule of the gate");
   }
   ASSIGN_OR_RETURN(const try_::ReplayOptions options, ReplayOptionsOf(flags));
-  const absl::StatusOr<int> code = try_::ReplayTry(options);
+  const absl::StatusOr<int> code = WithReports(flags.outputs, reports::kTryCommand, options.paths,
+                                               [&] { return try_::ReplayTry(options); });
   return code.ok() ? code : CannotReplay(flags, code.status());
 }
 
@@ -64,13 +65,17 @@ struct Dispatcher {
   }
   ExitCode operator()(try_::TryOptions options) const {
     options.saves_log = false;
-    return try_::RunTry(options);
+    options.is_for_upload = true;
+    return WithReports(options.outputs, reports::kTryCommand, {options.config},
+                       [&] { return try_::RunTry(options); });
   }
   ExitCode operator()(const ReplayFlags& flags) const { return RunReplay(flags); }
   ExitCode operator()(const reports::MergeOptions& options) const {
-    ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));
-    if (merged.has_gate()) return base::UsageError("expected shards of `try`");
-    return try_::FinishMerged(options, std::move(merged));
+    return WithReports(options.outputs, reports::kTryCommand, options.files, [&]() -> ExitCode {
+      ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));
+      if (merged.has_gate()) return base::UsageError("expected shards of `try`");
+      return try_::FinishMerged(options, std::move(merged));
+    });
   }
 };
 

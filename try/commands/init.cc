@@ -525,8 +525,7 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
     return base::UsageError("expected a program after --, got \"", options.command[0], "\"");
   RETURN_IF_ERROR(base::CheckWritableFile(kDefaultFile));
   const base::TempDirectory scratch;
-  if (scratch.name().empty())
-    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  if (scratch.name().empty()) return base::UsageError(base::TempDirectory::FailureText());
   const config::Repository files = config::ReadRepository();
   config::Surveyor surveyor(files, scratch.name());
   const Survey survey = NextSurvey(surveyor);

@@ -32,6 +32,7 @@ struct TryOptions {
   absl::Duration time_budget = absl::InfiniteDuration();
   bool is_verbose = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
+  bool is_for_upload = false;  // See SearchOptions.
   bool saves_log = true;  // Of a reference run. `try` and `replay` do not, because CI runs them.
   reports::OutputFiles outputs = {};
 };

@@ -22,8 +22,7 @@ absl::Status PauseAt(uint32_t step, const RunRecord& run, Session& session, cons
     return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
   ASSIGN_OR_RETURN(const std::string kubeconfig, session.pool().Pause(steps[step].snapshot));
   const base::TempDirectory directory;  // Only this user can read it.
-  if (directory.name().empty())
-    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  if (directory.name().empty()) return base::UsageError(base::TempDirectory::FailureText());
   const std::string file = directory.name() + "/kubeconfig";
   RETURN_IF_ERROR(base::WriteFile(file, kubeconfig));
   output.Print(absl::StrCat("\nPaused after step ", step, " (", steps[step].actor, ": ",

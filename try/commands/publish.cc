@@ -52,7 +52,10 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     return one.checks().empty() && !one.headline().empty();
   };
   const bool is_single = workloads.size() == 1;
-  if (is_single && is_untested(workloads[0])) return {workloads[0], ExitCodeOf(workloads)};
+  if (is_single && is_untested(workloads[0])) {
+    reports::WriteFailure(options.outputs, reports::kTryCommand, workloads[0].headline());
+    return {workloads[0], ExitCodeOf(workloads)};
+  }
   if (is_single)
     workloads[0].mutable_rules()->Add(options.unused_rules.begin(), options.unused_rules.end());
   for (reports::Result& workload : workloads) {
@@ -71,7 +74,6 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   for (reports::CauseReport* finding : reports::FindingsOf(all)) {
     AddFindingToSchedule(*finding);
     if (options.files != nullptr) continue;
-    finding->clear_files();
     finding->clear_shard();
   }
   if (options.files != nullptr) {

@@ -35,9 +35,10 @@ absl::StatusOr<RunResult> RepeatExactly(const ReplaySettings& settings, Session&
     return absl::FailedPreconditionError("the schedule has been edited since it was recorded");
   if (!session.opened().virtual_clock())
     return absl::FailedPreconditionError("a replay in real time cannot be exact");
-  ASSIGN_OR_RETURN(const RunRecord* repeated, Repeat(file.schedule, PlannerOptionsOf(session),
+  ASSIGN_OR_RETURN(const Repetition repeated, Repeat(file.schedule, PlannerOptionsOf(session),
                                                      session.pool(), session.snapshots()));
-  const RunResult run = {.run = repeated, .differences = {}};
+  const RunResult run = {.run = repeated.run, .differences = {}};
+  session.quoted().reference = repeated.reference;
   session.quoted().Add(run);
   return run;
 }
@@ -75,7 +76,9 @@ class ReplayCommand {
     if (first->untested) return ExitCodeOf({*first->untested});
     if (const std::optional<RunResult> run = TryExactly(first->session, first->output)) {
       const auto& finding = settings_.only_schedule->schedule.finding();
-      return Finish({first->output.ResultOfRepetition(*run, finding)}, run, *first);
+      return Finish(
+          {first->output.ResultOfRepetition(*run, *first->session.quoted().reference, finding)},
+          run, *first);
     }
     tester_.RunReference(*first);
     if (first->untested) return ExitCodeOf({*first->untested});

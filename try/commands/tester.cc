@@ -84,9 +84,7 @@ void ExpandPatterns(const Environment& environment, config::Match& match) {
   }
 }
 
-absl::Status NoDirectory() {
-  return base::UsageError("cannot create a directory in /dev/shm or /tmp");
-}
+absl::Status NoDirectory() { return base::UsageError(base::TempDirectory::FailureText()); }
 
 }  // namespace
 
@@ -127,7 +125,10 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign) {
     if (!environment.variables().contains(entry.substr(0, entry.find('='))))
       progress_.WarnOnce("env: cannot inherit " + entry + ", because it is not set");
   }
-  SearchOptions settings = {.pool = pool_, .environment = environment, .listener = &progress_};
+  SearchOptions settings = {.pool = pool_,
+                            .environment = environment,
+                            .is_for_upload = options_.is_for_upload,
+                            .listener = &progress_};
   *settings.pool.open.mutable_campaign() = campaign;
   for (config::Rule& rule : *settings.pool.open.mutable_campaign()->mutable_rules())
     ExpandPatterns(environment, *rule.mutable_match());
@@ -227,7 +228,7 @@ std::string Tester::Save(const SearchView& search, const std::string& title) con
                   options_.saves_log ? ReferenceLog::kSaved : ReferenceLog::kOmitted);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
   if (!options_.saves_log && !search.reference.status.ok() && !saved.paths.empty())
-    base::Warn("`stopgap check` also saves the controller's log");
+    base::Warn("`stopgap check` also shows and saves the controller's log");
   return saved.page;
 }
 

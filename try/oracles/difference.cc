@@ -57,6 +57,10 @@ bool HoldsSecretValues(const std::string& kind, const std::string& field) {
 }
 
 Difference Redacted(Difference difference) {
+  for (std::string* text : {&difference.expected, &difference.found}) {
+    if (difference.as_stored.contains(*text)) *text = difference.as_stored.at(*text);
+  }
+  difference.as_stored.clear();
   if (difference.kind != CheckKind::kField ||
       !HoldsSecretValues(difference.object.kind, difference.field))
     return difference;

@@ -4,6 +4,7 @@
 #define TRY_ORACLES_DIFFERENCE_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -46,6 +47,8 @@ struct Difference {
   std::string entry_name = {};   // The OwnNameOf the external entry that `field` is in, for titles.
   // The index of the reference run's write that does the harm, if a check of that run knows it.
   std::optional<size_t> write = {};
+  // `expected` and `found` have sorted lists. For reports, this has each in its stored order.
+  std::map<std::string, std::string> as_stored = {};
 };
 using Differences = std::vector<Difference>;
 
@@ -75,7 +78,8 @@ const Difference* FindAlike(const Differences& differences, const Difference& wa
 // Returns whether a field of an object of this kind holds the values of a Secret.
 bool HoldsSecretValues(const std::string& kind, const std::string& field);
 
-// Returns `difference` with placeholders for the values of a Secret.
+// Returns `difference` for a report: with placeholders for the values of a Secret, and with lists
+// in their stored order.
 Difference Redacted(Difference difference);
 
 // Returns whether the check finds an application that is less healthy after a fault of the cluster

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -78,6 +79,7 @@ class Differ {
     Fields renamed;
     for (auto [path, value] : fields) {
       value.text = absl::StrReplaceAll(value.text, names);
+      value.unsorted = absl::StrReplaceAll(value.unsorted, names);
       renamed.emplace(absl::StrReplaceAll(path, names), std::move(value));
     }
     return renamed;
@@ -86,13 +88,13 @@ class Differ {
   std::string Text(const Subject& object, const Fields& fields, const std::string& path) {
     const auto field = fields.find(path);
     if (field == fields.end()) return "";
-    const auto& [text, type] = field->second;
+    const auto& [text, type, unsorted] = field->second;
     if (HoldsSecretValues(object.kind, path) && !text.empty() && text != kRandom) {
       return absl::StrCat("<redacted ", secrets_.emplace(text, secrets_.size() + 1).first->second,
                           ">");
     }
     if (type == protocol::Facts::Field::LIST)
-      return absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
+      return absl::StrCat("[", absl::StrReplaceAll(unsorted, {{"\n", ", "}}), "]");
     return type == protocol::Facts::Field::STRING ? absl::StrCat("\"", text, "\"") : text;
   }
 
@@ -139,6 +141,35 @@ void Align(const HistorySteps& left, const HistorySteps& right, reports::Compari
     reports::Comparison::Row& row = *comparison.add_rows();
     row.set_reference(only_right ? -1 : static_cast<int32_t>(i++));
     row.set_failing(same || only_right ? static_cast<int32_t>(j++) : -1);
+  }
+}
+
+// Keeps the values of only those fields in which the two runs end differently.
+void KeepDifferingValues(const Session& session, reports::Comparison& comparison) {
+  std::set<std::pair<std::string, std::string>> differing;
+  for (reports::ObjectDiff& object : *comparison.mutable_state()) {
+    if (object.change() != "changed") object.clear_fields();
+    for (const auto& field : object.fields()) differing.emplace(object.object(), field.path());
+  }
+  for (RunSteps* steps : {comparison.mutable_reference(), comparison.mutable_failing()}) {
+    for (reports::RunStep& step : *steps) {
+      step.set_response(ShownResponse(step.response(), session));
+      for (reports::ObjectDiff& object : *step.mutable_changes()) {
+        // An earlier value of such a field may be any other.
+        for (auto& field : std::exchange(*object.mutable_fields(), {})) {
+          if (!differing.contains({object.object(), field.path()})) continue;
+          const auto& ends =
+              std::ranges::find(comparison.state(), object.object(), &reports::ObjectDiff::object)
+                  ->fields();
+          const auto end = std::ranges::find(ends, field.path(), &reports::ObjectDiff::Field::path);
+          for (std::string* value : {field.mutable_before(), field.mutable_after()}) {
+            if (!value->empty() && *value != end->before() && *value != end->after())
+              *value = "<another value>";
+          }
+          *object.add_fields() = std::move(field);
+        }
+      }
+    }
   }
 }
 
@@ -213,23 +244,27 @@ std::string LogWithSteps(const RunRecord& run, SnapshotStore& snapshots) {
   return text;
 }
 
-void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
-                 reports::CauseReport& report) {
+std::string ShownResponse(const std::string& response, const Session& session) {
+  return session.options().is_for_upload ? response.substr(0, response.find(' ')) : response;
+}
+
+void AddConditions(const SearchView& search, reports::CampaignReport& campaign) {
+  for (const std::string& line : search.reference.health.conditions) {
+    const size_t message = line.find(": ", line.find(" (", line.find('=')));
+    const bool hides_message = search.session.options().is_for_upload && message != line.npos;
+    campaign.add_conditions(hides_message ? line.substr(0, message) + ")" : line);
+  }
+}
+
+void AddEvidence(const SearchView& search, const Cause& cause, reports::CauseReport& report) {
   SnapshotStore& snapshots = search.session.snapshots();
   const RunResult& failing = search.exploration.results[cause.results[0]];
   const RunRecord& reference = *search.reference.run;
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
-  const auto add = [&](const std::string& name, const RunRecord& run, RunSteps& steps) {
-    const HistorySteps all = StepsOf(run, snapshots);
-    AddRunSteps(run, all, snapshots, differ, steps);
-    reports::CauseReport::File& objects = *report.add_files();
-    objects.set_suffix(name + ".objects.json");
-    objects.set_content(ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
-    return all;
-  };
-  const HistorySteps right = add("", *failing.run, *comparison.mutable_failing());
-  const HistorySteps left = add(".reference", reference, *comparison.mutable_reference());
+  const HistorySteps right = StepsOf(*failing.run, snapshots), left = StepsOf(reference, snapshots);
+  AddRunSteps(*failing.run, right, snapshots, differ, *comparison.mutable_failing());
+  AddRunSteps(reference, left, snapshots, differ, *comparison.mutable_reference());
   Align(left, right, comparison);
 
   const int64_t step = failing.differences[0].step;
@@ -237,6 +272,7 @@ void AddEvidence(const SearchView& search, const Cause& cause, const Environment
   *comparison.mutable_state() =
       differ.Diff({snapshots.Get(StateAfterStep(reference, step))},
                   {snapshots.Get(StateAfterStep(*failing.run, step))}, Differ::Match::kByTitle);
+  if (search.session.options().is_for_upload) KeepDifferingValues(search.session, comparison);
 }
 
 SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
@@ -253,8 +289,7 @@ SavedReference SaveReference(const std::string& schedule_dir, const SearchView& 
   const RunRecord& run = *search.reference.run;
   reports::Result page = reports::NewResult(reports::kTryCommand);
   page.set_verdict("reference run");
-  for (const std::string& line : search.reference.health.conditions)
-    page.mutable_campaign()->add_conditions(line);
+  AddConditions(search, *page.mutable_campaign());
   for (const std::string& line : search.exploration.selection.unplanned)
     page.mutable_campaign()->add_unplanned(line);
   AddMissingFeatures(search, page);
@@ -269,9 +304,11 @@ SavedReference SaveReference(const std::string& schedule_dir, const SearchView& 
   const HistorySteps all = StepsOf(run, snapshots);
   AddRunSteps(run, all, snapshots, differ, *steps.mutable_reference());
   Align(all, {}, steps);
+  const bool is_for_upload = search.session.options().is_for_upload;
+  if (is_for_upload) KeepDifferingValues(search.session, steps);
   redactor.RedactFields(page);
   const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
-  if (path.empty()) return {};
+  if (path.empty() || is_for_upload) return {path, path};
   const bool has_log = wanted == ReferenceLog::kSaved;
   if (has_log) directory.Save("reference.log", redactor.Redact(LogWithSteps(run, snapshots)));
   directory.Save("reference.objects.json",
@@ -305,23 +342,17 @@ void FindingFiles::SaveAll(reports::Result& result) {
           finding.schedule().empty() ? "" : directory_.Save(name, finding.schedule());
       finding.set_schedule_file(saved);
       finding.clear_replay();
-      finding.clear_saved_file();
       finding.clear_rules_file();
       if (!saved.empty()) {
         finding.set_replay(ReplayCommandOf({.file = saved,
                                             .text = finding.schedule(),
                                             .has_host_network = result.campaign().host_network()}));
-        for (const reports::CauseReport::File& file : finding.files()) {
-          const std::string path = std::filesystem::path(saved).replace_extension(file.suffix());
-          if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);
-        }
         const std::string rules = std::filesystem::path(saved).replace_extension(".rules.yaml");
         if (!finding.match().empty() && reports::WriteOrWarn(rules, RulesFileOf(finding)))
           finding.set_rules_file(rules);
       }
       if (result.has_shard()) continue;
       if (!saved.empty()) finding.clear_schedule();
-      finding.clear_files();
       finding.clear_shard();
     }
   }

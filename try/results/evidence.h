@@ -13,10 +13,13 @@
 
 namespace try_ {
 
-// Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the
-// caller must apply it to the other fields.
-void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
-                 reports::CauseReport& report);
+// Fills the `comparison` of the cause's report. It is not redacted.
+void AddEvidence(const SearchView& search, const Cause& cause, reports::CauseReport& report);
+
+// A server's or a condition's message may quote a Secret, so an upload has neither. These return
+// the response to a write, and add the last conditions of the reference run.
+std::string ShownResponse(const std::string& response, const Session& session);
+void AddConditions(const SearchView& search, reports::CampaignReport& campaign);
 
 // Returns the controller's whole output, in which a line marks each step. It is not redacted.
 std::string LogWithSteps(const RunRecord& run, SnapshotStore& snapshots);
@@ -25,7 +28,8 @@ std::string LogWithSteps(const RunRecord& run, SnapshotStore& snapshots);
 enum class ReferenceLog : uint8_t { kOmitted, kSaved };
 
 // Saves the page, log, objects and Events of the reference run in a new directory under
-// `schedule_dir`, or only the log if Open has failed. `title` heads the page.
+// `schedule_dir`, or only the log if Open has failed. An upload gets only the page. `title` heads
+// the page.
 struct SavedReference {
   std::string paths = {};  // As a shell pattern. Empty if nothing was saved.
   std::string page = {};   // Empty if there is none.
@@ -45,7 +49,7 @@ class FindingFiles {
   // its replay command, or "" on failure.
   std::string SaveEarly(const std::string& schedule, const Session& session);
 
-  // Saves each finding's `schedule`, `files` and rules, and sets their paths and the replay
+  // Saves each finding's `schedule` and rules, and sets their paths and the replay
   // command. Only a shard's result keeps the contents. If all bugs are saved, removes the early
   // files.
   void SaveAll(reports::Result& result);

@@ -1,7 +1,9 @@
 #include "try/results/output.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -10,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "base/command.h"
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
@@ -25,7 +28,7 @@
 
 namespace try_ {
 
-Environment Output::Redactor() const { return RedactorOf(session_); }
+Environment Output::Redactor() const { return RedactorOfReports(session_); }
 
 void Output::Warn(const std::string& line) const { base::Warn(Redactor().Redact(line)); }
 
@@ -125,7 +128,11 @@ void Output::PrintLog(const RunResult& run) const {
 }
 
 std::string Output::ProblemOf(const Reference& reference) const {
-  return Redactor().Redact(std::string(reference.status.message()));
+  std::string message(reference.status.message());
+  if (session_.options().is_for_upload && reference.run != nullptr &&
+      !reference.run->output.empty())
+    absl::StrReplaceAll({{"\n  " + absl::StrJoin(reference.run->output, "\n  "), ""}}, &message);
+  return Redactor().Redact(message);
 }
 
 std::vector<std::string> Output::MissingEvidenceOf(const Reference& reference) const {
@@ -168,20 +175,29 @@ Texts Output::AssumptionsOf(const Reference& reference) const {
 }
 
 reports::CauseReport Output::FindingOf(const SearchView& search, const Cause& cause) const {
-  return DescriptionOf(search, cause, Redactor());
+  reports::CauseReport finding = DescriptionOf(search, cause, RedactorOf(session_));
+  Redactor().RedactFields(finding);
+  Summarize(finding);
+  return finding;
 }
 
 reports::Result Output::ResultOfSearch(const SearchView& search,
                                        const std::vector<std::string>& schedules,
                                        const std::string& input_file) const {
-  const Environment redactor = Redactor();
-  reports::Result result = ResultOf(search, schedules, input_file, redactor);
-  redactor.RedactFields(result);
+  reports::Result result = ResultOf(search, schedules, input_file, RedactorOf(session_));
+  std::vector<std::string> shown;
+  for (const reports::CauseReport* finding : reports::FindingsOf(result)) {
+    for (const reports::ObjectDiff& object : finding->comparison().state()) {
+      for (const auto& field : object.fields())
+        shown.append_range(std::array{field.before(), field.after()});
+    }
+  }
+  RedactorOfReports(session_, shown).RedactFields(result);
   return result;
 }
 
 // If every request and response is the same as in the recording, so is the finding.
-reports::Result Output::ResultOfRepetition(const RunResult& run,
+reports::Result Output::ResultOfRepetition(const RunResult& run, const RunRecord& reference,
                                            reports::CauseReport finding) const {
   reports::Result result = reports::NewResult(reports::kTryCommand);
   result.set_revision(base::Revision());
@@ -192,6 +208,7 @@ reports::Result Output::ResultOfRepetition(const RunResult& run,
   check.set_name(Describe(run.run->request));
   check.set_status(reports::Check::passed);
   finding.set_number(1);
+  if (!finding.logged_error().empty()) finding.set_logged_error(FirstNewError(*run.run, reference));
   finding.add_seen_in(check.name());
   *finding.mutable_timeline() = TimelineOf(run, session_.snapshots());
   *result.add_causes() = finding;

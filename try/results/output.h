@@ -62,7 +62,8 @@ class Output {
                                  const std::vector<std::string>& schedules = {},
                                  const std::string& input_file = "") const;
   // The result of a replay in which `run` has repeated the recording of `finding` exactly.
-  reports::Result ResultOfRepetition(const RunResult& run, reports::CauseReport finding) const;
+  reports::Result ResultOfRepetition(const RunResult& run, const RunRecord& reference,
+                                     reports::CauseReport finding) const;
   // Hides the secrets in a part of the table.
   void Redact(reports::TableDraft& draft) const { Redactor().RedactFields(draft); }
   // The text of a schedule file, and a trigger as a regression stores it.

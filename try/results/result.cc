@@ -114,7 +114,9 @@ reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
     AddQuestions(search.exploration.results[at].questions, report);
   AddPlaces(run, search, report);
   const std::string logged = FirstNewError(*run.run, *search.reference.run);
-  if (!absl::StrContains(report.actual(), logged)) report.set_logged_error(logged);
+  if (!absl::StrContains(report.actual(), logged))
+    report.set_logged_error(
+        search.session.options().is_for_upload ? "a new error, which the replay shows" : logged);
   report.set_faults(report.injected_faults_size());
   return report;
 }
@@ -163,6 +165,10 @@ reports::CauseReport CauseOf(const SearchView& search, const Cause& cause) {
     report.add_seen_in(Describe(search.exploration.results[run].run->request));
   *report.mutable_timeline() =
       TimelineOf(search.exploration.results[cause.results[0]], search.session.snapshots());
+  for (engine::TimelineStep& step : *report.mutable_timeline()->mutable_steps()) {
+    for (engine::Event& event : *step.mutable_events())
+      event.set_response(ShownResponse(event.response(), search.session));
+  }
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
 }
@@ -335,8 +341,7 @@ void AddMaskedFields(const SearchView& search, reports::Result& result) {
 
 // Adds the reference run's conditions, and a failed check if that run is inconclusive.
 void AddHealth(const SearchView& search, reports::Result& result) {
-  for (const std::string& line : search.reference.health.conditions)
-    result.mutable_campaign()->add_conditions(line);
+  AddConditions(search, *result.mutable_campaign());
   const auto passes = [](const protocol::Converged& one) { return one.verify_failure().empty(); };
   const bool has_verified = search.session.campaign().has_verify() && search.reference.status.ok();
   if (has_verified && absl::c_all_of(search.reference.run->converged, passes)) {
@@ -508,15 +513,16 @@ void AddPassedDifferences(const SearchView& search, reports::CampaignReport& cam
   CopyCounts(unjudged, *campaign.mutable_unjudged());
 }
 
-// Reports the unusable samples, which the verdict does not cover.
+// Reports the objects among the inputs that the verdict does not cover.
 void AddSkipped(const SearchView& search, reports::Result& result) {
-  size_t count = 0;
+  size_t samples = 0, others = 0;
   for (const auto& skipped : search.session.opened().skipped()) {
-    if (!skipped.unusable()) continue;
+    if (!skipped.unusable() && !skipped.has_objects()) continue;
     result.add_notes(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
-    ++count;
+    ++(skipped.unusable() ? samples : others);
   }
-  if (count > 0) result.mutable_campaign()->add_limits(Plural(count, "skipped sample"));
+  if (samples > 0) result.mutable_campaign()->add_limits(Plural(samples, "skipped sample"));
+  if (others > 0) result.mutable_campaign()->add_limits(Plural(others, "skipped input"));
 }
 
 }  // namespace
@@ -557,7 +563,7 @@ reports::Result ResultOf(const SearchView& search, const std::vector<std::string
     report.set_input_file(input_file);
     AddRoots(search, cause, redactor, report);
     AddTriggers(search, cause, redactor, *report.mutable_shard());
-    AddEvidence(search, cause, redactor, report);
+    AddEvidence(search, cause, report);
     if (at < schedules.size()) report.set_schedule(schedules[at]);
     list.Add(std::move(report));
   }
@@ -582,8 +588,6 @@ reports::CauseReport DescriptionOf(const SearchView& search, const Cause& cause,
                                    const Environment& redactor) {
   reports::CauseReport report = SummaryOf(search, cause);
   AddRoots(search, cause, redactor, report);
-  redactor.RedactFields(report);
-  Summarize(report);
   return report;
 }
 

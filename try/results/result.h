@@ -14,13 +14,14 @@ namespace try_ {
 
 // Returns the result of a search whose reference run has succeeded or is inconclusive, for
 // Conclude. `schedules` has the schedule's text for each of its causes, or is empty. `input_file`
-// is the file that CI systems should annotate. For `redactor`, see AddEvidence.
+// is the file that CI systems should annotate. Ids do not depend on the values that
+// `redactor` hides; the caller must hide them in the result.
 reports::Result ResultOf(const SearchView& search, const std::vector<std::string>& schedules = {},
                          const std::string& input_file = "",
                          const Environment& redactor = Environment({}));
 
-// Returns the redacted description of a cause, with its id but without evidence. The search may
-// still be running.
+// Returns the description of a cause, with its roots but without evidence. The search may still be
+// running.
 reports::CauseReport DescriptionOf(const SearchView& search, const Cause& cause,
                                    const Environment& redactor);
 

@@ -180,7 +180,7 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
   EXPECT_THAT(rows,
               testing::ElementsAre("0 starts", "1 create Job default/a-*", "-1 restarts",
                                    "-1 create Job default/a-*2",
-                                   "2 update Task default/a (status) [status.job]", "3 converges"));
+                                   "2 Task sets `job` (default/a)", "3 converges"));
   EXPECT_THAT(result_.DebugString(), testing::Not(HasSubstr("about to create Job")));
   EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
   ASSERT_EQ(runs.failing(4).changes_size(), 1);
@@ -202,7 +202,7 @@ TEST_F(SearchResultTest, RedactsSecretValuesEverywhere) {
 }
 
 TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
-  const std::string create = "create Job default/a", update = "update Task default/a (status)";
+  const std::string create = "create Job default/a", update = "Task sets `job` (default/a)";
   Run("random-name");
   EXPECT_EQ(Outcome(create + "-*", "crash"), "failed");
   EXPECT_EQ(Outcome(create + "-*", "lost-response"), "failed");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -60,9 +61,10 @@ std::string CommandIdentity(std::vector<std::string> command) {
 std::string ManifestIdentity(const std::string& path) {
   std::set<std::string> files;
   std::error_code error;
-  for (std::filesystem::recursive_directory_iterator at(path, error), end; !error && at != end;
-       at.increment(error)) {
-    if (IsOneOf(at->path().extension().string(), {".yaml", ".yml", ".json"}))
+  constexpr auto kFollowsLinks = std::filesystem::directory_options::follow_directory_symlink;
+  for (std::filesystem::recursive_directory_iterator at(path, kFollowsLinks, error), end;
+       !error && at != end; at.increment(error)) {
+    if (IsOneOf(absl::AsciiStrToLower(at->path().extension().string()), {".yaml", ".yml", ".json"}))
       files.insert(at->path());
   }
   if (files.empty()) return FileDigestOr(path);

@@ -311,8 +311,8 @@ TEST_F(WalkTest, FindsABugThatNeedsTwoFaultsShrinksItAndRecordsIt) {
   const auto again =
       Repeat(schedule, PlannerOptionsOf(session), session.pool(), session.snapshots());
   ASSERT_TRUE(again.ok()) << again.status();
-  EXPECT_TRUE(IsStuck(**again));
-  EXPECT_EQ(Describe((*again)->request), Describe(found));
+  EXPECT_TRUE(IsStuck(*again->run));
+  EXPECT_EQ(Describe(again->run->request), Describe(found));
 }
 
 TEST_F(WalkTest, TheTimeBudgetEndsThemWithoutAnErrorUnlessNoneHasBegun) {

@@ -52,6 +52,8 @@ std::vector<std::string> FormsOf(const std::string& value) {
   // A row of a table is JSON inside a JSON dump, and shows binary data in hexadecimal.
   forms.push_back(JsonEscaped(JsonEscaped(value)));
   forms.push_back(absl::BytesToHexString(value));
+  forms.push_back(absl::AsciiStrToUpper(forms.back()));
+  forms.push_back(absl::WebSafeBase64Escape(value));
   // The name of an entry escapes brackets; see EntriesIn.
   for (const std::string& item : {value, JsonEscaped(value)})
     forms.push_back(absl::StrReplaceAll(item, {{"[", "%5B"}, {"]", "%5D"}}));
@@ -132,6 +134,14 @@ void Environment::HideShortValuesIn(const std::string& quotation) {
   }
   if (hidden != text && quotation.size() >= kRedactedBytesMin)
     placeholders_.emplace(quotation, hidden);
+}
+
+void Environment::HideLogged(const std::string& line) {
+  const std::string stripped(absl::StripAsciiWhitespace(line));
+  const std::string joined = absl::StrReplaceAll(stripped, {{"\n", " "}, {"\t", " "}});
+  for (const std::string& form : {line, stripped, joined, JsonEscaped(stripped)}) {
+    if (form.size() >= kRedactedBytesMin) placeholders_[form] = kLoggedText;
+  }
 }
 
 std::string Environment::Redact(std::string text) const {

@@ -14,6 +14,8 @@ namespace try_ {
 // Shorter values are not redacted, since they also occur by coincidence.
 inline constexpr size_t kRedactedBytesMin = 8;
 
+inline constexpr char kLoggedText[] = "<logged text>";
+
 class Environment {
  public:
   // Each entry is NAME=VALUE, or NAME to inherit this process's value, if it has one.
@@ -26,6 +28,9 @@ class Environment {
   // Makes Redact hide the short values too where it meets this text of a log, if they stand there
   // as whole words. It follows the last Hide.
   void HideShortValuesIn(const std::string& quotation);
+
+  // Makes Redact replace a whole line of a log by kLoggedText, also if it is escaped or cut off.
+  void HideLogged(const std::string& line);
 
   // Replaces inherited values by "${NAME}", also if they are escaped for JSON or a URL, in base64,
   // split into lines or cut off by "...". Values under kRedactedBytesMin stay.

@@ -98,6 +98,10 @@ RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) 
   const bool was_preempted = reference_.run->was_preempted || record.was_preempted;
   if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run);
   run.lead = LeadOf(record, run.differences);
+  for (Difference& one : run.differences) {
+    if (one.kind == CheckKind::kCrashLoop && session_.options().is_for_upload)
+      one.found = kLoggedText;
+  }
   if (!run.questions.empty()) MakeUnconfirmed(run);
   return run;
 }

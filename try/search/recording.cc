@@ -82,9 +82,8 @@ schedule::Schedule RecordedScheduleOf(const RunRecord& run, const RunRecord& ref
   return schedule;
 }
 
-absl::StatusOr<const RunRecord*> Repeat(const schedule::Schedule& schedule,
-                                        const PlannerOptions& options, WorkerPool& pool,
-                                        SnapshotStore& snapshots) {
+absl::StatusOr<Repetition> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
+                                  WorkerPool& pool, SnapshotStore& snapshots) {
   pool.set_longest_wait_ms({schedule.longest_wait_ms().begin(), schedule.longest_wait_ms().end()});
   pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
   if (schedule.predicts_commits()) LearnCommits(pool);
@@ -102,7 +101,7 @@ absl::StatusOr<const RunRecord*> Repeat(const schedule::Schedule& schedule,
   }
   if (DigestOfStacks(*run, *reference) != schedule.stacks())
     return Differs("the source lines of its writes");
-  return run;
+  return Repetition{run, reference};
 }
 
 std::optional<std::string> FirstDifference(const RunRecord& a, const RunRecord& b,

@@ -22,12 +22,16 @@ namespace try_ {
 schedule::Schedule RecordedScheduleOf(const RunRecord& run, const RunRecord& reference,
                                       const WorkerPool& pool, SnapshotStore& snapshots);
 
+struct Repetition {
+  const RunRecord* run;
+  const RunRecord* reference;
+};
+
 // Executes the valid run of a schedule once, and the run without faults unless it is that.
 // Errors: FailedPrecondition, with the first request that
 // differs; Unavailable if a sandbox failed; Cancelled if interrupted.
-absl::StatusOr<const RunRecord*> Repeat(const schedule::Schedule& schedule,
-                                        const PlannerOptions& options, WorkerPool& pool,
-                                        SnapshotStore& snapshots);
+absl::StatusOr<Repetition> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
+                                  WorkerPool& pool, SnapshotStore& snapshots);
 
 // Describes the first line in which two executions of a run differ, such as "request 12, PUT
 // /api/…".

@@ -6,6 +6,7 @@
 #define TRY_SEARCH_REDACTOR_H_
 
 #include <string>
+#include <vector>
 
 #include "try/search/environment.h"
 #include "try/search/session.h"
@@ -14,6 +15,10 @@ namespace try_ {
 
 // Returns the session's environment, which also hides the Secrets of its quoted runs so far.
 Environment RedactorOf(Session& session);
+
+// Returns the same for the text of reports. It also hides what ids must not depend on: the words
+// within a Secret's value, its short copies in the `shown` values, and for an upload the logs.
+Environment RedactorOfReports(Session& session, const std::vector<std::string>& shown = {});
 
 // Returns the root's id in reports and rules.
 std::string RedactedIdOf(const Root& root, const Environment& redactor);

@@ -26,7 +26,10 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 absl::StatusOr<const RunRecord*> RepeatIn(Session& session, const schedule::Schedule& schedule) {
-  return Repeat(schedule, PlannerOptionsOf(session), session.pool(), session.snapshots());
+  const auto repeated =
+      Repeat(schedule, PlannerOptionsOf(session), session.pool(), session.snapshots());
+  if (!repeated.ok()) return repeated.status();
+  return repeated->run;
 }
 
 class SearchTest : public testing::Test {
@@ -580,7 +583,7 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   Explore(Options("cached", 1));
   const std::vector<std::string> stale = Injected(kStaleState);
   for (const char* point : {"idle", "idle after step 1"}) {
-    for (const char* write : {"delete Pod", "update Task"}) {
+    for (const char* write : {"delete Pod", "Task sets"}) {
       EXPECT_THAT(
           stale,
           Contains(HasSubstr(absl::StrCat(

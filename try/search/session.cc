@@ -37,6 +37,9 @@ absl::Status CheckExpectationsAreReached(const config::Campaign& campaign) {
 void QuotedRuns::Add(const RunResult& result) {
   last = result.run;
   if (!result.differences.empty()) differing.push_back(last);
+  for (const Difference& one : result.differences) {
+    if (one.kind == CheckKind::kField) values.insert({one.expected, one.found});
+  }
 }
 
 Session::Session(SearchOptions options)

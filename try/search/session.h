@@ -58,6 +58,9 @@ struct SearchOptions {
   std::vector<SavedTrigger> triggers = {};
   Environment environment = Environment({});  // That of the campaign's `env`.
   bool announces_bugs = true;
+  // Whether CI may publish the output. It then has no text of a log, and no field but those that
+  // differ, since either may hold a Secret in any encoding.
+  bool is_for_upload = false;
   Listener* listener = nullptr;  // If set, it must outlive the session.
 };
 
@@ -78,6 +81,7 @@ struct QuotedRuns {
   const RunRecord* reference = nullptr;
   std::vector<const RunRecord*> differing = {};
   const RunRecord* last = nullptr;
+  Texts values = {};  // Of their differences.
 
   void Add(const RunResult& result);
 };

@@ -436,8 +436,34 @@ void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
     worker.sandbox->Send(request);
   } else if (response.has_ended()) {
     RecordEnd(response.ended(), record);
+    if (response.ended().has_hit_real_limit())
+      return HandleTimeout(worker, response.ended().awaited_server());
     Finish(worker);
   }
+}
+
+// The sandbox or the machine may have stalled. So the controller is to blame only if the run also
+// times out in another sandbox, in the same step.
+void WorkerPool::HandleTimeout(Worker& worker, bool awaited_server) {
+  Job& job = *worker.job;
+  const size_t points = job.record.converged.size();
+  if (!job.timed_out_after && forwarder_ == nullptr) {
+    job.timed_out_after = points;
+    worker.is_used = true;
+    return Requeue(worker);
+  }
+  if (!awaited_server && job.timed_out_after.value_or(points) == points) return Finish(worker);
+  worker.is_used = true;
+  FailJob(worker,
+          awaited_server ? "it timed out twice, while Stopgap's API server did not respond"
+                         : "it timed out twice, in different steps; raise `timeout`",
+          /*try_again=*/false);
+}
+
+void WorkerPool::Requeue(Worker& worker) {
+  Job& job = *std::exchange(worker.job, nullptr);
+  job.position = Position{0, sequence_++};
+  queue_.emplace(*job.position, job.request);
 }
 
 void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) {
@@ -480,9 +506,7 @@ void WorkerPool::FailJob(Worker& worker, const std::string& reason, bool try_aga
   job.record.end = RunRecord::End::kError;
   job.record.detail = reason;
   if (!try_again || ++job.failures == kFailuresMax) return Finish(worker);
-  worker.job = nullptr;
-  job.position = Position{0, sequence_++};
-  queue_.emplace(*job.position, job.request);
+  Requeue(worker);
 }
 
 // Replaces a dead or unresponsive sandbox.

@@ -118,12 +118,14 @@ class WorkerPool final : public Runner {
     bool is_revised = false;
     bool was_mispredicted = false;
     uint32_t failures = 0;
+    // The convergence points before the first timeout in real time, if there was one.
+    std::optional<size_t> timed_out_after = {};
   };
   struct Worker {
     std::unique_ptr<SandboxClient> sandbox;
     bool is_open = false;
     bool has_failed = false;
-    bool is_used = false;  // Whether it has refused this campaign.
+    bool is_used = false;  // Whether it has refused this campaign, or may have stalled.
     Job* job = nullptr;
     int64_t started_ms = 0;  // When `job` started.
     int64_t deadline_ms = 0;
@@ -142,6 +144,8 @@ class WorkerPool final : public Runner {
   void HandleFailure(Worker& worker, const protocol::Failure& failed);
   void Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms);
   int64_t ConvergenceTimeoutMs() const;
+  void HandleTimeout(Worker& worker, bool awaited_server);
+  void Requeue(Worker& worker);
   void Finish(Worker& worker);
   void FailJob(Worker& worker, const std::string& reason, bool try_again);
   void Replace(Worker& worker, const std::string& reason);

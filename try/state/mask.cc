@@ -128,11 +128,13 @@ Content Masked(const protocol::Facts& facts, Replacement rename, const ObjectMas
       text = MaskedText(text, generic, lines == mask.lines.end() ? none : lines->second, content,
                         field.type() == protocol::Facts::Field::LIST);
     }
+    std::string unsorted;
     if (field.type() == protocol::Facts::Field::LIST) {
+      unsorted = text;
       orders[path + kOrderField] = absl::StrReplaceAll(text, {{"\n", ", "}});
       text = absl::StrJoin(std::multiset<std::string>(absl::StrSplit(text, '\n')), "\n");
     }
-    content.fields[path] = {text, field.type()};
+    content.fields[path] = {text, field.type(), unsorted};
   }
   content.fields = Numbered(content.fields);
   return content;

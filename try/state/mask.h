@@ -4,10 +4,12 @@
 #ifndef TRY_STATE_MASK_H_
 #define TRY_STATE_MASK_H_
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "try/sandbox/run.h"
@@ -22,7 +24,12 @@ inline constexpr char kRandom[] = "<random>", kTime[] = "<time>", kOrderField[] 
 struct Value {
   std::string text;
   protocol::Facts::Field::Type type = protocol::Facts::Field::STRING;
-  friend auto operator<=>(const Value&, const Value&) = default;
+  std::string unsorted = {};  // The text of a list in its stored order, for reports.
+
+  bool operator==(const Value& other) const { return std::is_eq(*this <=> other); }
+  std::strong_ordering operator<=>(const Value& other) const {
+    return std::tie(text, type) <=> std::tie(other.text, other.type);
+  }
 };
 using Fields = std::map<std::string, Value>;  // By path.
 

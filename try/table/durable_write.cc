@@ -90,7 +90,9 @@ std::vector<DurableWrite> DurableWritesOf(const RunRecord& run, SnapshotStore& s
     std::optional<DurableWrite> write;
     if (const std::optional<Wording> wording = WordingOf(run, at, snapshots)) {
       write.emplace().name = wording->name;
-      write->deeds.push_back({.text = wording->deed, .counts = true});
+      write->deeds.push_back({.text = wording->deed,
+                              .counts = true,
+                              .is_external = run.writes[at].by() == WriteRecord::EXTERNAL});
     } else {
       write = UpdateAt(run, at, snapshots);
     }

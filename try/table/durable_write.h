@@ -18,6 +18,7 @@ struct Deed {
   std::string text;      // "sets the Task's `job`", or "creates Job `a-*`".
   bool is_named = true;  // Whether the write's name has it.
   bool counts = false;   // Whether each repetition has an effect of its own, as a creation has.
+  bool is_external = false;
 };
 
 struct DurableWrite {

@@ -94,6 +94,8 @@ Clauses Omissions(const Course& usual, const Course& found) {
   std::vector<Deed> deeds = SurplusOf(usual.writes, actual);
   std::erase_if(deeds, [&](const Deed& one) { return !one.counts && actual.contains(one.text); });
   std::ranges::stable_partition(deeds, &Deed::counts);
+  // The first is the cause of the others, and a change outside the cluster is the gravest of those.
+  std::ranges::stable_partition(deeds | std::views::drop(1), &Deed::is_external);
   Clauses clauses;
   for (const Deed& deed : deeds)
     clauses.push_back(actual.contains(deed.text) ? deed.text + " less often"

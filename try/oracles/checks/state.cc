@@ -174,6 +174,16 @@ bool IsFalseOrAbsent(const std::string& path, const Object& one, const Object& o
   return MatchesGlob("*.conditions[*]", path) && statuses == Texts{"", "False"};
 }
 
+std::string ValueInStoredOrder(const Object& object, const std::string& path) {
+  Object part;
+  for (auto at = object.fields.lower_bound(path);
+       at != object.fields.end() && at->first.starts_with(path); ++at) {
+    Value& value = part.fields[at->first] = at->second;
+    if (!value.unsorted.empty()) value.text = value.unsorted;
+  }
+  return ValueAt(part, path);
+}
+
 void CompareFields(const Subject& subject, const Object& expected, const Object& found,
                    Differences& differences) {
   Texts paths;
@@ -186,6 +196,13 @@ void CompareFields(const Subject& subject, const Object& expected, const Object&
                            .field = path,
                            .expected = Shortened(wanted, value),
                            .found = Shortened(value, wanted)});
+    if (const std::string in_order = ValueInStoredOrder(expected, path),
+        found_in_order = ValueInStoredOrder(found, path);
+        in_order != wanted || found_in_order != value) {
+      differences.back().as_stored = {
+          {differences.back().expected, Shortened(in_order, found_in_order)},
+          {differences.back().found, Shortened(found_in_order, in_order)}};
+    }
     if (MatchesGlob("*.conditions[*]", path))
       differences.back().condition_status = found.Text(path + ".status");
     if (IsFalseOrAbsent(path, expected, found))

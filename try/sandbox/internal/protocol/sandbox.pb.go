@@ -2591,7 +2591,8 @@ type SkippedInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          string                 `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	Unusable      bool                   `protobuf:"varint,100,opt,name=unusable,proto3" json:"unusable,omitempty"` // An object in a directory of Campaign.apply that cannot be created.
+	Unusable      bool                   `protobuf:"varint,100,opt,name=unusable,proto3" json:"unusable,omitempty"`                     // An object in a directory of Campaign.apply that cannot be created.
+	HasObjects    bool                   `protobuf:"varint,3,opt,name=has_objects,json=hasObjects,proto3" json:"has_objects,omitempty"` // Otherwise it is no manifest, as a kustomization is none.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2643,6 +2644,13 @@ func (x *SkippedInput) GetReason() string {
 func (x *SkippedInput) GetUnusable() bool {
 	if x != nil {
 		return x.Unusable
+	}
+	return false
+}
+
+func (x *SkippedInput) GetHasObjects() bool {
+	if x != nil {
+		return x.HasObjects
 	}
 	return false
 }
@@ -5258,7 +5266,9 @@ type Ended struct {
 	HorizonMs int64 `protobuf:"varint,22,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
 	// Whether real time has decided the course of the run: a thread was stopped in a computation, or
 	// the run has timed out after a spin.
-	WasPreempted bool `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"`
+	WasPreempted    bool `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"`
+	HasHitRealLimit bool `protobuf:"varint,26,opt,name=has_hit_real_limit,json=hasHitRealLimit,proto3" json:"has_hit_real_limit,omitempty"` // Whether RunRequest.timeout_ms has ended it.
+	AwaitedServer   bool `protobuf:"varint,27,opt,name=awaited_server,json=awaitedServer,proto3" json:"awaited_server,omitempty"`           // Whether one request to the API server took half of that time.
 	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
 	// It includes the lines of the containers from images, each after "[pod/NAME/CONTAINER] ", and
 	// those of the clients, each after "[client] " or "[verify] ".
@@ -5458,6 +5468,20 @@ func (x *Ended) GetHorizonMs() int64 {
 func (x *Ended) GetWasPreempted() bool {
 	if x != nil {
 		return x.WasPreempted
+	}
+	return false
+}
+
+func (x *Ended) GetHasHitRealLimit() bool {
+	if x != nil {
+		return x.HasHitRealLimit
+	}
+	return false
+}
+
+func (x *Ended) GetAwaitedServer() bool {
+	if x != nil {
+		return x.AwaitedServer
 	}
 	return false
 }
@@ -6980,11 +7004,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x19.try_.protocol.FieldNamesR\x05value:\x028\x01\"\"\n" +
 	"\n" +
 	"FieldNames\x12\x14\n" +
-	"\x05names\x18\x01 \x03(\tR\x05names\"V\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"w\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\x9f\b\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\x12\x1f\n" +
+	"\vhas_objects\x18\x03 \x01(\bR\n" +
+	"hasObjects\"\x9f\b\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -7256,7 +7282,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x91\a\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xe5\a\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -7284,7 +7310,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rhas_pod_files\x18\x19 \x01(\bR\vhasPodFiles\x12\x1d\n" +
 	"\n" +
 	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +
-	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
+	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12+\n" +
+	"\x12has_hit_real_limit\x18\x1a \x01(\bR\x0fhasHitRealLimit\x12%\n" +
+	"\x0eawaited_server\x18\x1b \x01(\bR\rawaitedServer\x12\x10\n" +
 	"\x03log\x18x \x01(\tR\x03log\"I\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +

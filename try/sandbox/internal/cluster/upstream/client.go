@@ -20,6 +20,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -65,6 +66,7 @@ type Client struct {
 	audit        audit
 	renewed      map[string]bool // the requests for locks that the server has accepted in this run
 	isShared     atomic.Bool     // see Share
+	longest      time.Duration   // see LongestRequest
 }
 
 // call is a request in progress.
@@ -92,7 +94,7 @@ func (c *Client) Hook(options *apiserver.Options) {
 // Begin starts a run, whose generated values derive from seed. Call it after each restore.
 func (c *Client) Begin(seed uint64) {
 	c.state.reset(c.Server.Storage)
-	c.seed = seed
+	c.seed, c.longest = seed, 0
 	c.Restarted()
 }
 
@@ -122,6 +124,9 @@ func (c *Client) Do(q *Request) *Response {
 	return got.response
 }
 
+// LongestRequest returns the most real time that the server has taken for a request of this run without a webhook.
+func (c *Client) LongestRequest() time.Duration { return c.longest }
+
 // mayAllocate reports whether a request may write a Service.
 func (q *Request) mayAllocate() bool {
 	return q.Method != http.MethodGet && strings.HasPrefix(q.URI, "/api/v1/") && strings.Contains(q.URI, "/services")
@@ -137,7 +142,11 @@ func (c *Client) execute(q *Request, send func(*call) *Response) result {
 	one.uids = []digest{digestOf(q.Body, q.URI, c.seed, c.Server.Storage.Revision(), c.World.Now().Unix())}
 	outer := c.current.Load()
 	c.setCurrent(one)
+	began, calls := time.Now(), c.webhookCalls
 	response := send(one)
+	if c.webhookCalls == calls {
+		c.longest = max(c.longest, time.Since(began))
+	}
 	c.setCurrent(outer)
 	after, _ := c.Server.Storage.History()
 	// Internal entries are written in the background, or for an allocation.

@@ -118,7 +118,7 @@ func (s *Session) recordWriteOfPod(q *request, result *response) {
 		w.Name, w.GenerateName = upstream.NameIn(q.Payload)
 	}
 	if w.Code >= http.StatusBadRequest {
-		w.Message = apiserver.ErrorMessage(result.Body)
+		w.Message = apiserver.ErrorMessageAbout(w.Kind == "Secret", result.Code, result.Body)
 	}
 	if !s.host.PassesOver(q.kind, w.Namespace, w.Name) {
 		s.host.Record(w)

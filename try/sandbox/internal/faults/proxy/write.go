@@ -47,7 +47,7 @@ func (s *Session) write(q *request) *response {
 	result := s.forward(q)
 	a.Code = int32(q.judgedCode(result))
 	if a.Code >= http.StatusBadRequest {
-		a.Message = apiserver.ErrorMessage(result.Body)
+		a.Message = apiserver.ErrorMessageAbout(a.Kind == "Secret", result.Code, result.Body)
 	} else if a.Verb == "patch" && a.Subresource == "" {
 		kind := schema.GroupVersionKind{Group: a.Group, Version: q.info.APIVersion, Kind: a.Kind}
 		a.UnlockedLists = unlockedLists(q.Header.Get("Content-Type"), q.Payload, kind, stored)

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -232,11 +233,18 @@ func (f *flattener) add(path string, value any, s shape) {
 	}
 }
 
+// embeddedVersion matches the resourceVersion of an object in JSON, with one comma. A record of the last applied state
+// has it if the controller has read the object first, and the API server assigns it.
+var embeddedVersion = regexp.MustCompile(`\\*"resourceVersion\\*":\s*\\*"\d*\\*",\s*|(,\s*)?\\*"resourceVersion\\*":\s*\\*"\d*\\*"`)
+
 // plain decodes the text in a Secret, and PEM data anywhere.
 func (f *flattener) plain(path, text string) string {
 	const tokenVolume, pemInBase64 = "kube-api-access-", "LS0tLS1CRUdJTi"
 	if strings.HasPrefix(text, tokenVolume) {
 		return tokenVolume + "*"
+	}
+	if strings.HasPrefix(path, "metadata.annotations.") && strings.Contains(text, "resourceVersion") {
+		text = embeddedVersion.ReplaceAllString(text, "")
 	}
 	isSecretData := f.Kind == "Secret" && strings.HasPrefix(path, "data.")
 	if isSecretData || strings.HasPrefix(text, pemInBase64) {

@@ -78,7 +78,8 @@ func (e *Errors) Responded(request string, code int, body []byte) {
 		delete(e.refused, request)
 	case isInvalid || isDeniedByRBAC:
 		if e.refused[request] == nil {
-			e.refused[request] = &protocol.RefusedRequest{Request: request, Message: apiserver.ErrorMessage(body), FirstNs: e.now.Nanoseconds()}
+			message := apiserver.ErrorMessageAbout(strings.HasSuffix(request, " secrets"), code, body)
+			e.refused[request] = &protocol.RefusedRequest{Request: request, Message: message, FirstNs: e.now.Nanoseconds()}
 		}
 		e.refused[request].LastNs = e.now.Nanoseconds()
 	}

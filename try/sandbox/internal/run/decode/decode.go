@@ -72,7 +72,7 @@ func Stream(input io.Reader) (all []Document) {
 			return append(all, Document{Line: line, Err: &Error{line, "invalid YAML: text follows a separator; " + separatorRule}})
 		}
 		d := Document{Line: line, Text: string(part)}
-		size, hasRest := survey(part)
+		size, hasRest, secondObject := survey(part)
 		switch total += size; {
 		case size > documentBytesMax:
 			d.Err = &Error{line, largeDocument}
@@ -84,6 +84,8 @@ func Stream(input io.Reader) (all []Document) {
 		d.Values, d.Err = valuesIn(part, line)
 		if isStream := len(d.Values) > 1; hasRest && !isStream && d.Err == nil {
 			d.Values, d.Err = nil, &Error{line, "kubectl would ignore the text after the document that starts here; " + separatorRule}
+		} else if secondObject > 0 && d.Err == nil {
+			d.Values, d.Err = nil, &Error{line + secondObject - 1, "another object starts here, and would replace the one before it; " + separatorRule}
 		}
 		all = append(all, d)
 		line += bytes.Count(part, []byte("\n")) + 1 // the reader has dropped the separator

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 
 	yaml "go.yaml.in/yaml/v3"
 )
@@ -25,21 +27,41 @@ func (e *Error) IsLimit() bool {
 	return e.Message == largeFile || e.Message == largeDocument || e.Message == deepDocument
 }
 
+// MayBeShown reports whether the message is known to quote none of the input.
+func (e *Error) MayBeShown() bool { return e.IsLimit() || strings.HasSuffix(e.Message, separatorRule) }
+
+// secondObjectIn returns the line at which a mapping has a key again that each object has once, or 0. kubectl would
+// keep only the later value.
+func secondObjectIn(document *yaml.Node) int {
+	if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
+		return 0
+	}
+	seen := map[string]bool{}
+	for pair := range slices.Chunk(document.Content[0].Content, 2) {
+		key := pair[0].Value
+		if seen[key] && slices.Contains([]string{"apiVersion", "kind", "metadata"}, key) {
+			return pair[0].Line
+		}
+		seen[key] = true
+	}
+	return 0
+}
+
 // survey returns the bytes that a part of a file would have without aliases, and whether anything
 // follows its first YAML document. kubectl splits a file at lines of ---, and decodes only the first
 // document of each part. For YAML, a document also ends at "...", after its braces, at a smaller
-// indentation, and at a --- that follows another line end than LF.
-func survey(part []byte) (size int, hasRest bool) {
+// indentation, and at a --- that follows another line end than LF. It also returns secondObjectIn.
+func survey(part []byte) (size int, hasRest bool, secondObject int) {
 	decoder := yaml.NewDecoder(bytes.NewReader(part))
 	var root yaml.Node
 	if len(part) > documentBytesMax || decoder.Decode(&root) != nil {
-		return len(part), false
+		return len(part), false, 0
 	}
 	size = max(len(part), expandedSize(&root))
 	for {
 		var next yaml.Node
 		if err := decoder.Decode(&next); err != nil || next.Content[0].ShortTag() != "!!null" {
-			return size, !errors.Is(err, io.EOF)
+			return size, !errors.Is(err, io.EOF), secondObjectIn(&root)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 			switch {
 			case slices.ContainsFunc(skipped, names):
 			case m.IsHook() && !m.IsHookOf(PreInstall) && !m.IsHookOf(PostInstall):
-				in.skip(m.Title(), "a Helm hook that an install does not run")
+				in.passOver(m.Title(), "a Helm hook that an install does not run")
 			case isDefinition(m):
 				in.CRDs = append(in.CRDs, m)
 			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet") && !m.IsDeletedOnSuccess():
@@ -109,7 +109,7 @@ func (in *Input) SkipWithoutImage(m *Manifest) {
 
 // SkipHook records that one of TransientHooks is not created.
 func (in *Input) SkipHook(m *Manifest) {
-	in.skip(m.Title(), "a Helm hook that an install does not leave in the cluster")
+	in.passOver(m.Title(), "a Helm hook that an install does not leave in the cluster")
 }
 
 // SkipCertificate records that the certificate of a webhook is not valid at a time.

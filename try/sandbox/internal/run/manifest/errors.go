@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/run/decode"
 )
@@ -15,6 +16,9 @@ var (
 	indexed    = regexp.MustCompile(`\[[^\]]*\]`)
 )
 
+// secretKind matches the text of a Secret, also if that cannot be decoded.
+var secretKind = regexp.MustCompile(`\bkind["']?\s*:\s*["']?Secret\b`)
+
 // FieldError returns an input error for the API server's message about m. It points to the line of
 // the offending field if possible, and otherwise to the start of the object.
 func (m *Manifest) FieldError(message string) error {
@@ -25,6 +29,9 @@ func (m *Manifest) FieldError(message string) error {
 			line = at
 			break
 		}
+	}
+	if m.Object.GetKind() == "Secret" {
+		message = apiserver.RejectedSecret
 	}
 	return protocol.InputErrorf("%s:%d: %s", m.file, line, message)
 }

@@ -175,10 +175,20 @@ func (in *Input) CRDObjects() (all []*unstructured.Unstructured) {
 	return all
 }
 
+// skip records that objects are left out.
 func (in *Input) skip(file, reason string) {
-	same := func(s *protocol.SkippedInput) bool { return s.File == file && s.Reason == reason }
+	in.record(&protocol.SkippedInput{File: file, Reason: reason, HasObjects: true})
+}
+
+// passOver records that a file or a document is no manifest.
+func (in *Input) passOver(file, reason string) {
+	in.record(&protocol.SkippedInput{File: file, Reason: reason})
+}
+
+func (in *Input) record(skipped *protocol.SkippedInput) {
+	same := func(s *protocol.SkippedInput) bool { return s.File == skipped.File && s.Reason == skipped.Reason }
 	if !slices.ContainsFunc(in.Skipped, same) {
-		in.Skipped = append(in.Skipped, &protocol.SkippedInput{File: file, Reason: reason})
+		in.Skipped = append(in.Skipped, skipped)
 	}
 }
 
@@ -202,21 +212,18 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 	if !info.IsDir() {
 		return in.readFile(path, path, false)
 	}
-	files := []string{}
-	err = filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(file)) {
-			files = append(files, file)
-		}
-		return err
-	})
+	files, err := manifestsUnder(path)
 	if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
+	}
+	if len(files) == 0 {
+		in.skip(path, "a directory without *.yaml, *.yml or *.json files")
 	}
 	patches := patchesIn(files)
 	all := []*Manifest{}
 	for _, file := range files {
 		if by := patches[file]; by != "" {
-			in.skip(file, "a patch of "+by)
+			in.passOver(file, "a patch of "+by)
 			continue
 		}
 		found, err := in.readFile(file, file, true)
@@ -260,6 +267,9 @@ func (in *Input) readFile(path, title string, inDirectory bool) ([]*Manifest, er
 
 func (in *Input) readDocument(d decode.Document, file string) (all []*Manifest, err error) {
 	if d.Err != nil {
+		if secretKind.MatchString(d.Text) && !d.Err.MayBeShown() {
+			return nil, protocol.InputErrorf("%s:%d: this Secret is not valid YAML", file, d.Err.Line)
+		}
 		return nil, protocol.InputErrorf("%s", d.Err.In(file))
 	}
 	for _, value := range d.Values {
@@ -268,7 +278,7 @@ func (in *Input) readDocument(d decode.Document, file string) (all []*Manifest, 
 			return nil, err
 		}
 		if reason != "" {
-			in.skip(file, reason)
+			in.passOver(file, reason)
 		}
 		all = append(all, found...)
 	}
@@ -287,10 +297,14 @@ func objectsIn(value json.RawMessage, d decode.Document, file string) (found []*
 	}
 	o := &unstructured.Unstructured{Object: content}
 	switch group := o.GroupVersionKind().Group; {
+	case group == "kustomize.config.k8s.io" || o.GetKind() == "Kustomization" && group == "":
+		return nil, "a " + o.GetKind() + ", which is for kustomize", nil
+	case o.GetAPIVersion() == "" && isMeantAsObject(content):
+		return nil, "", protocol.InputErrorf("%s:%d: this object has no apiVersion; check the spelling", file, line)
+	case o.GetKind() == "" && isMeantAsObject(content):
+		return nil, "", protocol.InputErrorf("%s:%d: this object has no kind; check the spelling", file, line)
 	case o.GetKind() == "" || o.GetAPIVersion() == "":
 		return nil, "not a Kubernetes object: apiVersion or kind is missing", nil
-	case group == "kustomize.config.k8s.io":
-		return nil, "a " + o.GetKind() + ", which is for kustomize", nil
 	case o.IsList():
 		list, err := o.ToList()
 		if err != nil {
@@ -308,6 +322,18 @@ func objectsIn(value json.RawMessage, d decode.Document, file string) (found []*
 		return nil, "a patch of a CustomResourceDefinition", nil
 	}
 	return []*Manifest{m}, "", nil
+}
+
+// isMeantAsObject reports whether a mapping has two of the keys of each object, in any case. The values of a chart
+// and its Chart.yaml have at most one.
+func isMeantAsObject(content map[string]any) bool {
+	count := 0
+	for key := range content {
+		if slices.Contains([]string{"apiversion", "kind", "metadata"}, strings.ToLower(key)) {
+			count++
+		}
+	}
+	return count >= 2
 }
 
 // leadingLines counts the blank lines, comments and separators at the start of text.

@@ -15,6 +15,7 @@ import (
 	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/kubelet"
+	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
@@ -474,6 +475,8 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 		if r.isHotLoop && ended.Observations.HotLoop != nil {
 			break // no limit of real time was reached
 		}
+		ended.HasHitRealLimit = errors.Is(s.world.Err(), lockstep.ErrAborted) && s.interrupted.Err() == nil
+		ended.AwaitedServer = s.upstream.LongestRequest() > r.timeout()/2
 		ended.WasPreempted = ended.WasPreempted || s.world.HasSpun // which may have used up the real time
 		ended.Detail = timeoutReport{
 			limit:          r.timeout(),

@@ -116,6 +116,8 @@ type campaign struct {
 
 	explained map[string][]*protocol.Unreachable // see explain
 
+	earlyInput *manifest.Input // of the first OpenRequest, until its set-up takes it
+
 	opened *protocol.OpenRequest // nil unless the set-up has succeeded
 }
 
@@ -137,6 +139,11 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			continue
 		}
 		if q.GetOpen() != nil && s.server == nil {
+			var err error
+			if s.earlyInput, err = readInput(q.GetOpen()); err != nil { // the server takes seconds to start
+				out.Fail(err)
+				continue
+			}
 			if err := s.startControlPlane(ctx, q.GetOpen()); err != nil {
 				return err
 			}

@@ -66,9 +66,6 @@ func (u *setUp) attempt() error {
 		os.Setenv(name, value)
 	}
 	s.dir = cmp.Or(q.Directory, s.keys)
-	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
-		return fmt.Errorf("entering the working directory: %w", err)
-	}
 	phases := []func() error{
 		u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.prepareCluster, u.install, u.planWorkload, u.populate,
 		u.admitLate, u.saveInitial,
@@ -117,6 +114,11 @@ func (s *sandbox) describeKinds(names []string) map[string]*protocol.FieldNames 
 
 func (u *setUp) readInput() (err error) {
 	s := u.sandbox
+	if s.input, s.earlyInput = s.earlyInput, nil; s.input == nil {
+		if s.input, err = readInput(u.request); err != nil {
+			return err
+		}
+	}
 	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
 		return fmt.Errorf("creating the snapshot directory: %w", err)
 	}
@@ -127,8 +129,14 @@ func (u *setUp) readInput() (err error) {
 	if s.horizon, err = time.ParseDuration(horizon); err != nil {
 		return fmt.Errorf("the horizon: %w", err)
 	}
-	s.input, err = manifest.ReadInput(u.request)
-	return err
+	return nil
+}
+
+func readInput(q *protocol.OpenRequest) (*manifest.Input, error) {
+	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
+		return nil, fmt.Errorf("entering the working directory: %w", err)
+	}
+	return manifest.ReadInput(q)
 }
 
 // prepareController finds the controller's containers and the bundle's other programs, and issues a certificate for

@@ -87,7 +87,9 @@ func (q *Request) Record(by protocol.WriteRecord_Writer, code int) *protocol.Wri
 
 // rejection converts the API server's error response into an input error with a source location.
 func (q *Request) rejection(response []byte) error {
-	if q.source == nil {
+	if q.source == nil && q.kind.Kind == "Secret" {
+		return protocol.InputErrorf("%s: %s", q.origin, apiserver.RejectedSecret)
+	} else if q.source == nil {
 		return protocol.InputErrorf("%s: %s", q.origin, apiserver.ErrorMessage(response))
 	}
 	return q.source.FieldError(apiserver.ErrorMessage(response))
