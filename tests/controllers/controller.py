@@ -24,6 +24,7 @@ import phase_bugs  # noqa: F401
 import pod_bugs  # noqa: F401
 import reported_bugs  # noqa: F401
 import restart_bugs  # noqa: F401
+import silent_bugs  # noqa: F401
 import timer_bugs  # noqa: F401
 import update_bugs  # noqa: F401
 

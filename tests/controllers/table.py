@@ -135,6 +135,13 @@ def warning(name, output, *options):
                  output="(?s)^(?!.*WARNING)"))
 
 
+def question(name, output, *options):
+    """Returns the cases NAME, which must ask, and NAME-fixed, which must pass."""
+    return (Case(name, campaign(name, *options), output=f"(?s)UNCONFIRMED 1.*{output}",
+                 is_inconclusive=True),
+            Case(f"{name}-fixed", campaign(name, *options, variant="fixed")))
+
+
 def fine(name, *options):
     return Case(name, campaign(name, *options))
 
@@ -148,10 +155,10 @@ CASES = (
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
             ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},),
-         short=("crash",), output="not compared: periodic Job", is_inconclusive=True),
+         short=("crash",), output="skipped periods unchecked: Job", is_inconclusive=True),
     *(Case(name, campaign("skips-snapshot", only("lost-request"), {"env": [f"SETTINGS={value}"]}),
            flags=("--max-runs=9",), is_inconclusive=not value,
-           output=rf"(?s)covered: {sites} of {sites} call.*not compared: periodic Secret")
+           output=rf"(?s)covered: {sites} of {sites} call.*skipped periods unchecked: Secret")
       for name, value, sites in (("skips-snapshot", "", 1), ("skips-beside-settings", "yes", 2))),
     # The tick lies within the reference run, but after the end of a run with an early step.
     *bug("cron-suspended", "CronJob shop/backup.*suspend", "crashes", CHANGE,
@@ -198,7 +205,7 @@ CASES = (
          only("crash")),
     *bug("racks-at-once", "PodDisruptionBudget shop/db is exceeded", "no faults", CHANGE,
          only("delayed-watch")),
-    *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', CHANGE),
+    *bug("half-scaled", "App shop/main.*status.step", 'crashes after "StatefulSet ', CHANGE),
     *bug("missing-verb", "cannot update configmaps", "crashes", {"apply": ["objects/role.yaml"]}),
     *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit', UPGRADE),
     Case("upgrade-may-repeat", campaign("upgrade-renames", UPGRADE, only("crash"),
@@ -214,11 +221,11 @@ CASES = (
     fine("fine-backoff"),
     *bug("volume-recreated", CLAIM_DELETED, "crashes"),
     *bug("hidden-by-delete", *EXTRA_BACKUP, DELETE),
-    *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', CHANGE),
+    *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "ConfigMap ', CHANGE),
     *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),
     *bug("digest-diverges", "Secret shop/login.*ConfigMap shop/users", "crashes"),
     *bug("version-copied", "ConfigMap shop/reload.*data.source",
-         'crashes after "patch ConfigMap shop/settings', CHANGE),
+         'crashes after "ConfigMap .*shop/settings', CHANGE),
     *bug("read-error", "Secret shop/login.*password", "reads of Secret", short=("failed-read",)),
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
     *bug("random-ids", "(?i)external", "crashes", cloud("random"), controller="cloud-leak"),
@@ -260,7 +267,7 @@ CASES = (
     *bug("wrong-manager", "ConfigMap shop/members.*member-1", 'crashes after "create Secret',
          CHANGE, only("crash")),
     *bug("annotation-dropped", "annotations.*applied",
-         '"patch App shop/main" is temporarily rejected', only("rejected-write")),
+         '"App sets `applied`.*" is temporarily rejected', only("rejected-write")),
     fine("fine-debounced", only("crash")),
     *(Case(f"gives-up-in-{field}",
            campaign("fails-at-once", {"env": [f"FIELD={field}"], "faults": ["crash"]}),
@@ -273,15 +280,15 @@ CASES = (
     *bug("stuck-recovering", "ConfigMap shop/settings|status.phase", "crashes.*; then .*crashes",
          only("crash")),
     *bug("claims-repair", "Missing ConfigMap shop/settings",
-         'crashes after "create Secret.*; then .*"patch ConfigMap shop/log', only("crash")),
+         'crashes after "create Secret.*; then .*"(patch )?ConfigMap .*shop/log', only("crash")),
     *bug("claims-repair-thorough", "Missing ConfigMap shop/settings",
-         'then .*"patch ConfigMap shop/log', only("crash"), {"thorough": True},
+         'then .*"(patch )?ConfigMap .*shop/log', only("crash"), {"thorough": True},
          controller="claims-repair", output="(?s)^(?!.*after two crashes)"),
     *bug("claims-resumption", "Missing ConfigMap shop/settings",
-         'then .*"patch ConfigMap shop/log', only("crash")),
+         'then .*"(patch )?ConfigMap .*shop/log', only("crash")),
     Case("notes-its-start", campaign("notes-its-start", only("crash"), {"thorough": True}),
          output="after two crashes, states that differ only"),
-    *bug("middle-phase", "ConfigMap shop/migrated", r"\[status.phase=",
+    *bug("middle-phase", "ConfigMap shop/migrated", "App sets `phase`",
          only("lost-response")),
     Case("fine-list-watch", campaign("fine-list-watch", only("race"))),
     fine("fine-exit"),
@@ -439,7 +446,7 @@ CASES = (
          output=r"WARNING 1  ConfigMap shop/settings data\.mode differs from a direct creation"),
     Case("notes-earlier-phase", campaign("notes-earlier-phase", CHANGE, only("early-step")),
          output="WARNING.*earlier is New instead of Ready"),
-    *bug("replaces-after-rollback", "annotations.earlier is not set", 'crashes after "patch Pod',
+    *bug("replaces-after-rollback", "annotations.earlier is not set", 'crashes after "Pod ',
          CHANGE, only("crash", "stale-state")),
     *bug("numbers-revisions", "Extra ControllerRevision", 'crashes after "create ControllerRev',
          CHANGE, only("crash", "stale-state")),
@@ -465,7 +472,7 @@ CASES = (
     Case("unused-volume", campaign("unused-volume", only("shutdown"))),
     *bug("awaits-init-container", "never meets `expect`", "during its init container work",
          only("evicted-pod"), replays=True, output="(?s)^(?!.*did not run)"),
-    *bug("retries-run-out", "status.phase", 'from "patch App', only("api-outage")),
+    *bug("retries-run-out", "status.phase", 'from "App ', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),
     *bug("deadline-is-final", "after Pods start late", "Pending for 10m", only("pending-pods")),
@@ -506,6 +513,27 @@ CASES = (
          {"steps": [{"delete": "Namespace/shop"}]}, only("crash", "early-step"), replays=True),
     *warning("overwrites-lists", "imagePullSecrets is replaced without a lock",
              {"apply": ["objects/shared.yaml"]}, only("conflict", "lost-request")),
+    *bug("abandons-claim", "data-0 is abandoned", "evicted", only("evicted-pod")),
+    *bug("renames-migration", "Job shop/migrate-1 was run more than once", "evicted",
+         only("evicted-pod")),
+    *question("stays-read-only", r"field:\s+\[.ConfigMap\s+shop/settings:\s+data.writes.]",
+              only("evicted-pod")),
+    Case("may-stay-read-only", campaign("stays-read-only", only("evicted-pod"), rule(
+        check=["field"], field=["ConfigMap shop/settings: data.writes"]))),
+    Case("must-become-writable", campaign("stays-read-only", only("evicted-pod"), rule(
+        "fail", check=["field"], field=["ConfigMap shop/settings: data.writes"])), "data.writes"),
+    *bug("error-is-absence", "external.*folders", 'the call "GET Service shop/web /folders" fails',
+         APP, only("failed-read"), replays=True),
+    *bug("ticks-twice", "backup-.* was run more than once", 'crashes after "create Persistent',
+         only("crash", "downtime")),
+    *bug("forgets-target", 'data.target is "local"', "crashes", only("crash")),
+    Case("ticks-at-each-start", campaign("ticks-at-each-start", only("crash"))),
+    *bug("postpones-rotation", "status.lastRotation is moved by a restart", "while idle",
+         only("crash")),
+    *bug("counts-twice", "status.credits is 200", "crashes", {"env": ["AMOUNT=100"]},
+         only("crash")),
+    Case("counts-one-more", campaign("counts-twice", {"env": ["AMOUNT=1"]}, only("crash")),
+         output="UNCONFIRMED 1.*status.credits", is_inconclusive=True),
     fine("fine-apply", CHANGE),
     fine("fine-heartbeat"),
     fine("fine-retries"),

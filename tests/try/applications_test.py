@@ -89,7 +89,16 @@ class TestPostgres:
                                   team int UNIQUE REFERENCES teams)
             """))
         assert "WARNING" not in output
-        assert "only crashes interrupt calls to PostgreSQL" in output
+        assert "`at-most-once` sees no SQL" in output
+
+    @pytest.mark.parametrize(("mistake", "fault", "trigger"), [
+        ("absent", "failed-read", '"SQL SELECT FROM invoices WHERE amount = ?" fails once'),
+        ("done", "rejected-write", '"SQL INSERT INTO invoices VALUES (?)" fails once'),
+        ("repeated", "lost-response", 'the response to "INSERT in the database" is lost')])
+    def test_sql_fails_too(self, stopgap, mistake, fault, trigger):
+        settings = postgres(setup=SCHEDULE) | {"faults": [fault]}
+        assert trigger in " ".join(stopgap(1, "try", "books_once", settings, mistake).split())
+        stopgap(0, "try", "books_once", settings)
 
     @pytest.mark.parametrize("first", [
         "SELECT", pytest.param("SET synchronous_commit = off", marks=pytest.mark.nightly)])

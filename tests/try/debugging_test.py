@@ -174,13 +174,9 @@ def test_the_page_of_try_fits_a_phone(page):
         assert browser.page_width(page, width) <= width
 
 
-def test_saves_objects_without_secret_values(campaign):
+def test_saves_no_secret_value_and_no_whole_object(campaign):
     saved = campaign.directory / "schedules/1"
-    for name, starts in (("1", 2), ("1.reference", 1)):
-        objects = json.loads((saved / f"{name}.objects.json").read_text())["items"]
-        assert [one["kind"] for one in objects].count("Job") == starts
-        assert [one["data"] for one in objects if one["kind"] == "Secret"] == [
-            {"key": "<redacted>"}]
+    assert list(saved.glob("*.objects.json")) == []
     for file in (*saved.iterdir(), *campaign.directory.glob("try.*")):
         assert not re.search(f"{PASSWORD}|{ENCODED}", file.read_text()), file
 

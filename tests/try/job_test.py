@@ -184,7 +184,6 @@ def test_the_shards_of_try_find_what_one_campaign_finds(cluster):
     _, single = findings_in(cluster.work / "single.json")
     assert (verdict, [one[:2] for one in merged]) == ("failed", [one[:2] for one in single])
     assert set(single[0][2]) <= set(merged[0][2])
-    assert (results / "schedules/1/1.objects.json").exists()
     replay = cluster.stopgap("replay", results / "schedules/1/1.schedule", "--trust")
     assert (replay.returncode, "only shard" in replay.stdout) == (1, False)
     partial = cluster.stopgap("merge", *sorted(results.glob("shard-*.json"))[1:])

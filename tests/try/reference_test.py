@@ -239,7 +239,7 @@ class TestCheck:
             output = run.stdout.read()
         assert run.returncode == 3, output
         assert "saved schedules/1/reference." in output
-        assert '"Pending"' in project.read("schedules/1/reference.objects.json")
+        assert "Task" in project.read("schedules/1/reference.html")
         assert re.search(r"when it was interrupted, it had made \d+ writes", output)
 
     def test_check_saves_the_log_of_a_webhook_that_does_not_start(self, project):

@@ -29,6 +29,12 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kEffects,
      .title = "is deleted needlessly$counts",
      .meaning = "An object or an external entry is deleted more often."},
+    {.kind = CheckKind::kAbandoned,
+     .name = "abandoned",
+     .oracle = OracleKind::kEffects,
+     .title = "is abandoned with its data$detail",
+     .meaning =
+         "No Pod mounts a volume claim any more, and its Pod's replacement has an empty one."},
     {.kind = CheckKind::kReplaced,
      .name = "replaced",
      .oracle = OracleKind::kEffects,
@@ -206,7 +212,9 @@ constexpr auto kChecks = std::to_array<Check>({
      .name = "moved-by-restart",
      .oracle = OracleKind::kProgress,
      .title = "$field is moved by a restart$detail",
-     .meaning = "A restart of the idle controller moves a time in the future. Waiting does not."},
+     .meaning =
+         "A restart of the idle controller moves a time in the future, and waiting does not. "
+         "Or it moves a past time, and so postpones timed work."},
     {.kind = CheckKind::kOrder,
      .name = "order",
      .oracle = OracleKind::kState,

@@ -31,6 +31,7 @@ enum class CheckKind : uint8_t {
   kInvariant,
   kRepeated,
   kDeleted,
+  kAbandoned,
   kReplaced,
   kOutage,
   kDisruptionBudget,

@@ -53,6 +53,8 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kCumulative, "cumulative",
      "The value records faults, such as a count of retries. Each further fault changes it again, "
      "and does no other harm."},
+    {Qualifier::kTotal, "total",
+     "A `cumulative` number also rises in the reference run, and an idle restart leaves it alone."},
     {Qualifier::kReordered, "reordered", "The same values come in another order."},
     {Qualifier::kFailover, "failover",
      "The difference also follows a successful failover. A run that stops a real Pod and "
@@ -73,7 +75,12 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
      "The object, command or entry has the name or the address of a long-running Pod. After a "
      "fault of Pods or nodes, that must be a Pod that the fault has hit."},
     {Qualifier::kKeptData, "kept-data",
-     "A volume claim is deleted, but one whose name differs only in a number remains."},
+     "A volume claim is deleted or abandoned, but one whose name differs only in a number "
+     "remains."},
+    {Qualifier::kChangedSetting, "changed-setting",
+     "A word in a `spec` or in a ConfigMap stays changed after a fault of Pods or nodes. It names "
+     "no "
+     "Pod, node or address."},
     {Qualifier::kNoCopy, "no-copy",
      "The fault has taken all Pods of a group, and none of them mounts a volume claim."},
     {Qualifier::kReportedFailure, "reported-failure",

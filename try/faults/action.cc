@@ -29,6 +29,7 @@ std::string Expanded(absl::string_view text, const Fault& fault) {
              {"$kind", TargetKindOf(fault)},
              {"$pod", PodLabelOf(fault)},
              {"$container", fault.container()},
+             {"$call", fault.call()},
              {"$write",
               StepOf(fault) == 0 ? "the first convergence" : absl::StrCat("step ", StepOf(fault))},
              {"$code", fault.code() == 0 ? "" : absl::StrCat(" with HTTP ", fault.code())},
@@ -75,14 +76,14 @@ const FaultAction& ActionOf(const Fault& fault) {
   if (fault.action().empty()) return kNoAction;
   const FaultAction* action = FindAction(fault.action());
   STOPGAP_CHECK(action != nullptr, "a fault has an unknown action");
-  return *action;
+  return action == &kLostResponse && !fault.pod().empty() ? kLostResponseOfPod : *action;
 }
 
 std::string MissingPartOf(const Fault& fault, bool is_holder) {
   const FaultAction& action = ActionOf(fault);
   const Trigger::Moment moment = fault.trigger().moment();
   const bool is_at_write = moment == Trigger::BEFORE_WRITE || moment == Trigger::AFTER_WRITE;
-  const bool acts_on_write = action.fails_write || action.edits_children;
+  const bool acts_on_write = (action.fails_write && fault.call().empty()) || action.edits_children;
   if (acts_on_write && !is_at_write) return "moment BEFORE_WRITE or AFTER_WRITE";
   const std::string text =
       is_holder && action.with_step != nullptr ? action.with_step : TemplateOf(fault);

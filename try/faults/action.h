@@ -27,7 +27,7 @@ struct FaultAction {
   //   $duration   "1m"
   //   $steps      "step 1 (delete App/shop)"
   //   $stage      "of step 2", or "of the first start"
-  //   $pod, $container
+  //   $pod, $container, $call
   const char* description = nullptr;
   // Returns the description instead, for an action whose wording depends on the fault.
   std::string (*describe)(const Fault&) = nullptr;

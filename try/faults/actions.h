@@ -33,6 +33,7 @@ extern const FaultAction kLostNode;
 extern const FaultAction kLostPods;
 extern const FaultAction kLostRequest;
 extern const FaultAction kLostResponse;
+extern const FaultAction kLostResponseOfPod;  // ActionOf returns it for one that names a Pod.
 extern const FaultAction kPausedLeader;
 extern const FaultAction kPendingPods;
 extern const FaultAction kPrunedJob;

@@ -96,7 +96,7 @@ bool IsFocused(const RunRecord& record);
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 
-// The next six functions return indexes of writes in ascending order. Two writes are "similar" if
+// The next seven functions return indexes of writes in ascending order. Two writes are "similar" if
 // GroupOf is equal for them, such as two patches of one status that change the same fields. With
 // --thorough, these functions do not omit a write because it is similar to another.
 
@@ -116,6 +116,9 @@ std::vector<size_t> WritesToChildren(const PlanInput& input);
 // Those of the reference run's SampledWrites that are a Pod's commits to PostgreSQL.
 std::vector<size_t> CommitsOfPods(const PlanInput& input);
 
+// Those of them that are the controller's commits.
+std::vector<size_t> OwnCommits(const PlanInput& input);
+
 // Keeps the first of `writes` for each verb, kind and subresource.
 std::vector<size_t> OncePerKind(const PlanInput& input, std::vector<size_t> writes);
 
@@ -125,6 +128,15 @@ std::string OmissionOfOncePerKind(const PlanInput& input, const std::vector<size
 // Returns a fault with `action` at each of `writes`. `moment` is BeforeWrite or AfterWrite.
 Faults AtEach(const FaultAction& action, Trigger (*moment)(const WriteTarget&),
               const std::vector<size_t>& writes, const PlanInput& input);
+
+// Returns a fault with `action` for each distinct call of the reference run that writes, or for
+// each that does not. Without --thorough, it has few enough that both add at most a half to a
+// campaign.
+Faults AtCalls(const FaultAction& action, const Trigger& trigger, bool writes,
+               const PlanInput& input);
+
+// Returns the value of FaultAction::omission for an action that uses AtCalls.
+std::string OmissionOfCalls(bool writes, const PlanInput& input);
 
 // Returns the value of Fault.step_labels for a fault whose steps `workload` has.
 std::string StepLabelsOf(const Fault& fault, const std::vector<std::string>& workload);

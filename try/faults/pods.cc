@@ -295,6 +295,20 @@ Faults AtRealWork(const FaultAction& action, const PlanInput& input) {
   return faults;
 }
 
+Faults AtCommitsOfPods(const FaultAction& action, const PlanInput& input) {
+  Faults faults;
+  for (const size_t i : CommitsOfPods(input)) {
+    const WriteRecord& commit = input.reference.writes[i];
+    for (const auto& [subject, pod] : input.snapshots.Get(commit.snapshot()).objects) {
+      if (pod->kind != "Pod" || !(commit.actor() + "/").contains("/" + pod->name + "/")) continue;
+      faults.emplace_back(action.At(AfterWrite(input.targets[i])))
+          .set_pod(PodPatternOf(pod->family));
+      break;
+    }
+  }
+  return faults;
+}
+
 std::optional<NewImage> FirstNewImage(Lifetime lifetime, const protocol::Converged& before,
                                       const PlanInput& input) {
   const int32_t step = before.step() + 1;

@@ -57,6 +57,9 @@ Faults AtInitContainers(const FaultAction& action, const PlanInput& input);
 // follows each of the container's CommitsOfPods.
 Faults AtRealWork(const FaultAction& action, const PlanInput& input);
 
+// Returns a fault after each of CommitsOfPods, which names that Pod.
+Faults AtCommitsOfPods(const FaultAction& action, const PlanInput& input);
+
 struct NewImage {
   std::string pod, image;  // As in Fault.
 };

@@ -36,8 +36,9 @@ struct Difference {
   std::optional<Subject> stem = {};  // See Object::stem. Set if a compared state has the object.
   std::set<Qualifier> when = {};
   Severity severity = Severity::kError;
-  std::string reason = {};            // Of the rule that forgives it or makes it a warning.
-  int64_t step = 0;                   // Workload steps applied when the difference first appeared.
+  bool is_asked = false;    // A warning that prevents a pass until one of the user's rules decides.
+  std::string reason = {};  // Of the rule that forgives it or makes it a warning.
+  int64_t step = 0;         // Workload steps applied when the difference first appeared.
   std::string condition_status = {};  // If `field` is a whole condition, its status in the run.
   std::string expectation = {};       // The `expect` that does not hold, if it is about one.
   std::string aftermath = {};         // For the title of a check of the recovery; see FaultAction.

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "try/oracles/checks/periodic.h"
 #include "try/oracles/experiments/bookkeeping.h"
 #include "try/oracles/experiments/clock.h"
 #include "try/oracles/experiments/examinations.h"
@@ -122,6 +123,7 @@ class Oracle {
   Tracer tracer_;
   std::vector<RunRequest> failovers_;
   Trace usual_;  // Of the reference run.
+  std::optional<PeriodicWork> periodic_;
   std::map<Subject, int64_t> repeated_;
   std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };

@@ -395,7 +395,8 @@ void AddUncomparedKinds(const SearchView& search, reports::Result& result) {
   }
   result.mutable_campaign()->mutable_uncompared_kinds()->Assign(kinds.begin(), kinds.end());
   if (kinds.empty() || has_other_result) return;
-  result.add_inconclusive("the controller creates only periodic objects, which are not compared");
+  result.add_inconclusive(
+      "the controller creates only periodic objects, and a skipped period would not show");
   reports::Check* check = result.add_checks();
   check->set_group(reports::kControllerGroup);
   check->set_name("the controller's work is compared");

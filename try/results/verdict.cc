@@ -156,7 +156,7 @@ void AddRuleCounts(const Result& result, Remarks& remarks) {
 
 void AddUncomparedKinds(const CampaignReport& campaign, Remarks& remarks) {
   const Texts kinds(campaign.uncompared_kinds().begin(), campaign.uncompared_kinds().end());
-  if (!kinds.empty()) remarks.push_back("not compared: periodic " + absl::StrJoin(kinds, ", "));
+  if (!kinds.empty()) remarks.push_back("skipped periods unchecked: " + absl::StrJoin(kinds, ", "));
 }
 
 // Returns the limits of a workload's verdict, and its warnings and rules.

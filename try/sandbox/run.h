@@ -37,6 +37,7 @@ struct RunRequest {
   bool without_controller = false;
   int32_t extended_step = 0;
   uint32_t extended_seconds = 0;
+  bool awaits_timed_work = false;
   std::vector<int32_t> omitted_steps = {};
   int32_t last_step = 0;
 
@@ -71,8 +72,9 @@ struct RunRecord {
   std::vector<std::string> stale_readable = {};  // Kinds whose reads permitted a stale response.
   std::vector<std::string> read_directly = {};   // Kinds read other than by an informer.
   std::vector<std::string> listed_custom = {};   // Those of them that are custom, and listed.
-  std::vector<std::string> locks = {};           // See protocol::Ended.
-  std::vector<std::string> notified = {};        // Watched kinds that had an event.
+  std::vector<protocol::Call> calls = {};
+  std::vector<std::string> locks = {};     // See protocol::Ended.
+  std::vector<std::string> notified = {};  // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
   bool was_cut = false;            // It has converged, and its fault omits the later steps.

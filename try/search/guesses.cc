@@ -2,6 +2,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "try/oracles/json.h"
+#include "try/state/mask.h"
 
 namespace try_ {
 
@@ -26,6 +29,15 @@ std::string QuestionAbout(const protocol::Guess& guess) {
       " What does the real API do? If it does the same, add `confirmed: [", guess.call(),
       "]` to `rest-api`. Otherwise ", is_error ? "" : "add its unique field to `keys`, or ",
       "use a stub script.");
+}
+
+std::string QuestionAbout(const Difference& one) {
+  const std::string path = absl::StrReplaceAll(GenericPath(PathOf(one)), {{"[]", "[#*]"}});
+  const std::string place = absl::StrCat(SelectorOf(FamilyOf(one.stem.value_or(one.object))),
+                                         path.empty() ? ":" : ": ", WithoutNumbers(path));
+  return absl::StrCat("Is that intended? If so, add this to `rules`, and otherwise with `action: ",
+                      "fail`: {match: {check: [", CheckOf(one.kind).name, "], field: [",
+                      PrintJson(place), "]}, action: ignore, reason: It is intended.}");
 }
 
 }  // namespace try_

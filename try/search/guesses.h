@@ -1,5 +1,6 @@
-// Finds the answers of `rest-api` that a finding may rest on, although the real API may give
-// others. See: docs/try/applications.md#when-the-stub-has-to-guess
+// Words the questions that only the user can answer: about a difference that may be intended, and
+// about an answer of `rest-api` that the real API may not give.
+// See: docs/try/findings.md#questions
 
 #ifndef TRY_SEARCH_GUESSES_H_
 #define TRY_SEARCH_GUESSES_H_
@@ -7,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "try/oracles/difference.h"
 #include "try/sandbox/run.h"
 
 namespace try_ {
@@ -16,6 +18,9 @@ std::vector<protocol::Guess> GuessesIn(const RunRecord& run, const RunRecord& re
 
 // Returns the sentences that name the call, and ask the user what the real API does.
 std::string QuestionAbout(const protocol::Guess& guess);
+
+// Returns the sentences that ask whether a difference is intended, with the rule that answers.
+std::string QuestionAbout(const Difference& one);
 
 }  // namespace try_
 

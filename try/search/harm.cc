@@ -83,7 +83,8 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   };
   if (IsIncidental(one)) return Harm::kIncidental;
   if (one.kind == kVerify) return Harm::kFailedVerification;
-  if (is_one_of({kInvariant, kRepeated, kDeleted, kOutage, kDisruptionBudget, kDisruption}))
+  if (is_one_of(
+          {kInvariant, kRepeated, kDeleted, kAbandoned, kOutage, kDisruptionBudget, kDisruption}))
     return Harm::kIrreversible;
   if (is_one_of(
           {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))

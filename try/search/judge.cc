@@ -82,6 +82,9 @@ RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) 
                    .forgiven = verdict.forgiven};
   AcceptKnownBugs(shown_id, run);
   DoubtGuesses(shown_id, run);
+  for (const Difference& one : run.differences) {
+    if (one.is_asked && !HasError(run.differences)) run.questions.insert(QuestionAbout(one));
+  }
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
   if (const auto refusal = session_.judging_runner().TakeRefusal(); refusal && !is_known_bug) {

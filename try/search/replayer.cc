@@ -35,6 +35,8 @@ Fault RedactedLike(Fault saved, const Fault& wanted) {
   const std::string pattern = absl::StrReplaceAll(path, {{kRedactedSecret, "*"}});
   if (pattern != path && MatchesGlob(pattern, saved.trigger().write().subresource()))
     saved.mutable_trigger()->mutable_write()->set_subresource(path);
+  const std::string call = absl::StrReplaceAll(wanted.call(), {{kRedactedSecret, "*"}});
+  if (call != wanted.call() && MatchesGlob(call, saved.call())) saved.set_call(wanted.call());
   return saved;
 }
 
@@ -72,7 +74,7 @@ Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions opti
 // Many fixes replace a generated name by a fixed one, so a new name counts if no write has the old.
 std::vector<RunRequest> Replayer::Candidates(const RunRecord& run, const Faults& wanted,
                                              const Texts& known_names, bool any_occurrence) const {
-  const FaultAction& action = ActionOf(wanted.back());
+  const FaultAction& action = *FindAction(ActionOf(wanted.back()).name);
   if (&action != &kUpgrade && !std::ranges::contains(planner_.ActionsFor(run), &action)) return {};
   std::multimap<Likeness, RunRequest> alike;
   for (RunRequest& request : ExtensionsBy(action, planner_.WithAllStops(run))) {

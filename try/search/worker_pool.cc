@@ -57,6 +57,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.watched.assign(ended.watched().begin(), ended.watched().end());
   record.stale_readable.assign(ended.stale_readable().begin(), ended.stale_readable().end());
   record.read_directly.assign(ended.read_directly().begin(), ended.read_directly().end());
+  record.calls.assign(ended.calls().begin(), ended.calls().end());
   record.listed_custom.assign(ended.listed_custom().begin(), ended.listed_custom().end());
   record.locks.assign(ended.locks().begin(), ended.locks().end());
   record.notified.assign(ended.notified().begin(), ended.notified().end());
@@ -339,6 +340,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.set_skipped_seconds(request.skipped_seconds);
   run.set_extended_step(request.extended_step);
   run.set_extended_seconds(request.extended_seconds);
+  run.set_awaits_timed_work(request.awaits_timed_work);
   run.mutable_omitted_steps()->Assign(request.omitted_steps.begin(), request.omitted_steps.end());
   run.set_last_step(request.last_step);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);

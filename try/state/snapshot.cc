@@ -282,6 +282,16 @@ bool SnapshotStore::Removes(const std::string& before_id, const std::string& aft
   return false;
 }
 
+const Object* SnapshotStore::WrittenObject(const WriteRecord& write) {
+  for (const auto& [key, digest] : DigestsIn(ReadSnapshot(write.snapshot()))) {
+    const StoredObject& one = Read(digest);
+    if (one.facts.name() == write.name() && one.facts.namespace_() == write.namespace_() &&
+        one.facts.kind() == KindOf(try_::KindOf(write)))
+      return &ConvertDeleted(one);
+  }
+  return nullptr;
+}
+
 std::vector<std::string> SnapshotStore::StoredObjects(const std::string& id) const {
   std::vector<std::string> objects;
   for (const auto& [key, digest] : DigestsIn(ReadSnapshot(id)))

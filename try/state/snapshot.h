@@ -85,6 +85,10 @@ class SnapshotStore {
   // Returns whether an object disappears, starts deletion or is scaled down between two snapshots.
   bool Removes(const std::string& before_id, const std::string& after_id);
 
+  // Returns the object that `write` has left, even if snapshots omit it, or null. Its fields have
+  // no symbols for other objects.
+  const Object* WrittenObject(const WriteRecord& write);
+
   // Returns the snapshot's objects in JSON, in key order. Aborts as Get does.
   std::vector<std::string> StoredObjects(const std::string& id) const;
   // Returns the decoded values of the snapshot's Secrets, apart from dates with a time and those

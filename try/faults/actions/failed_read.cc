@@ -1,4 +1,4 @@
-// The gets and lists of one kind fail, other than an informer's.
+// The gets and lists of one kind fail, other than an informer's. Or a call that only reads fails.
 
 #include <string>
 
@@ -22,12 +22,27 @@ Faults FailedReadsIn(const RunRecord& run, const Trigger& trigger) {
   return faults;
 }
 
-Faults PlanFailedReads(const PlanInput& input) { return FailedReadsIn(input.reference, AtStart()); }
+Faults PlanFailedReads(const PlanInput& input) {
+  Faults faults = FailedReadsIn(input.reference, AtStart());
+  faults.append_range(AtCalls(kFailedRead, AtStart(), /*writes=*/false, input));
+  return faults;
+}
 
 Faults PlanFailedReadsAtRestart(const RestartInput& input) {
   const bool is_sampled = input.position.converged() == 1 || input.options.thorough;
   if (!input.follows_only_an_idle_crash() || !is_sampled) return {};
-  return FailedReadsIn(input.reference, AtRestart());
+  Faults faults = FailedReadsIn(input.reference, AtRestart());
+  // Otherwise the first step makes the controller look at its finished work again.
+  if (input.options.workload.empty() || input.options.thorough)
+    faults.append_range(AtCalls(kFailedRead, AtRestart(), /*writes=*/false, input));
+  return faults;
+}
+
+std::string OmittedReads(const PlanInput& input) { return OmissionOfCalls(false, input); }
+
+std::string DescribeFailedRead(const Fault& fault) {
+  return fault.call().empty() ? "reads of $kind objects fail once$code"
+                              : "the call \"$call\" fails once$code";
 }
 
 }  // namespace
@@ -35,9 +50,10 @@ Faults PlanFailedReadsAtRestart(const RestartInput& input) {
 const FaultAction kFailedRead = {
     .name = "failed-read",
     .family = Family::kApi,
-    .description = "reads of $kind objects fail once$code",
+    .describe = DescribeFailedRead,
     .plan = Each<PlanFailedReads, PlanFailedReadsAtRestart>,
     .why_unplanned = "the controller reads only through informers",
+    .omission = OmittedReads,
     .is_excluded_by_focus = true,
     .fails_reads = true,
 };

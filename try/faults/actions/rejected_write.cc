@@ -1,4 +1,4 @@
-// A write and its retries are rejected for some time.
+// A write and its retries are rejected for some time. Or an SQL statement that writes fails.
 
 #include <array>
 #include <string>
@@ -31,10 +31,19 @@ Faults PlanRejections(const PlanInput& input) {
     fault.set_outlasts_pods(true);
     for (const uint32_t code : codes) faults.emplace_back(fault).set_code(code);
   }
+  if (!IsFocused(input.reference))
+    faults.append_range(AtCalls(kRejectedWrite, AtStart(), /*writes=*/true, input));
   return faults;
 }
 
+std::string DescribeRejection(const Fault& fault) {
+  return fault.call().empty() ? "$write is temporarily rejected$code"
+                              : "the call \"$call\" fails once";
+}
+
 std::string OmittedRejections(const PlanInput& input) {
+  if (std::string calls = OmissionOfCalls(true, input); !calls.empty())
+    return calls + ", and with each status code at each write";
   return SampledOwnWrites(input).empty() ? "" : "with each status code at each write";
 }
 
@@ -43,7 +52,7 @@ std::string OmittedRejections(const PlanInput& input) {
 const FaultAction kRejectedWrite = {
     .name = "rejected-write",
     .family = Family::kApi,
-    .description = "$write is temporarily rejected$code",
+    .describe = DescribeRejection,
     .plan = Each<PlanRejections>,
     .omission = OmittedRejections,
     .turns = 4,

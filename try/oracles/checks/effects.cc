@@ -164,17 +164,6 @@ std::optional<Difference> CheckNotKept(const Effect& loss, const Stage& expected
                     .field = loss.type == kRollout ? "spec.template" : loss.path};
 }
 
-// Counts the creations within `window_ms` of `center`, which must itself be one.
-int64_t CreationsAround(const WriteRecord& center, int64_t window_ms, const RunRecord& run,
-                        const Subject& glob) {
-  const auto is_near = [&](const WriteRecord& write) {
-    return write.by() == WriteRecord::CONTROLLER && write.verb() == "create" && write.changed() &&
-           std::abs(write.ms() - center.ms()) <= window_ms &&
-           Covers(glob, ObjectNamed(write.kind(), write.namespace_(), write.name()));
-  };
-  return is_near(center) ? absl::c_count_if(run.writes, is_near) : 0;
-}
-
 }  // namespace
 
 Differences CompareEffects(const Stage& expected, const Stage& stage, const Trace& history,
@@ -196,30 +185,6 @@ Differences CompareEffects(const Stage& expected, const Stage& stage, const Trac
     }
   }
   return differences;
-}
-
-Differences CheckTicks(const RunRecord& run, const RunRecord& reference, const Mask& mask) {
-  // The reference run gets twice this window, so that jitter in a short period does not count.
-  constexpr int64_t kRetryMs = 12'000;
-  const auto lost =
-      absl::c_find_if(run.writes, [](const WriteRecord& one) { return one.faulted(); });
-  const bool loses_response =
-      FaultThat(&FaultAction::hides_success, run.request) != nullptr && lost != run.writes.end();
-  const bool restarts = run.starts.size() > 1 || run.restarts > 0;
-  if (!loses_response || restarts) return {};
-  for (const Subject& glob : mask.periodic_objects) {
-    int64_t usual = 1;
-    for (const WriteRecord& write : reference.writes)
-      usual = std::max(usual, CreationsAround(write, 2 * kRetryMs, reference, glob));
-    const int64_t count = CreationsAround(*lost, kRetryMs, run, glob);
-    if (count <= usual) continue;
-    return {{.kind = kRepeated,
-             .object = glob,
-             .expected = absl::StrCat(usual),
-             .found = absl::StrCat(count),
-             .step = lost->step()}};
-  }
-  return {};
 }
 
 }  // namespace try_

@@ -14,10 +14,6 @@ namespace try_ {
 Differences CompareEffects(const Stage& expected, const Stage& stage, const Trace& history,
                            bool is_upgrade);
 
-// Returns kRepeated if a lost response makes the controller create a periodic object twice for one
-// tick. Restarts are not checked, because a ticker may rightly fire on every start.
-Differences CheckTicks(const RunRecord& run, const RunRecord& reference, const Mask& mask);
-
 }  // namespace try_
 
 #endif  // TRY_ORACLES_CHECKS_EFFECTS_H_

@@ -153,6 +153,7 @@ bool PodHistory::NamesVictim(const Difference& one) const {
     const Object* version = state->Find(one.object);
     if (version == nullptr || version == std::exchange(previous, version)) continue;
     for (const auto& [path, value] : version->fields) {
+      if (path.ends_with("].image")) continue;  // A Pod is often named after its program.
       // A Secret may list the members beside its password.
       const bool is_part = one.field.empty() || IsWithin(path, "metadata.ownerReferences") ||
                            IsWithin(PlaceOfAddress(path), PlaceOfAddress(one.field));

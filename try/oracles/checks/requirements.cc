@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "try/oracles/checks/availability.h"
 #include "try/oracles/checks/effects.h"
+#include "try/oracles/checks/failover.h"
 #include "try/oracles/checks/progress.h"
 #include "try/oracles/checks/state.h"
 #include "try/oracles/checks/unready.h"
@@ -187,6 +188,10 @@ Differences ClaimsStay(const Checkpoint& at, const Failure& run) {
   return deleted;
 }
 
+Differences ClaimsStayInUse(const Checkpoint& at, const Failure& run) {
+  return run.action.undoes_step ? Differences() : AbandonedClaims(at, run);
+}
+
 Differences SecretValuesStay(const Checkpoint& at, const Failure& run) {
   const auto replaces_value = [](const Difference& one) {
     return one.kind == kReplaced && one.object.kind == "Secret" && IsWithin(one.field, "data");
@@ -198,7 +203,11 @@ Differences SettingsStay(const Checkpoint& at, const Failure& run) {
   const Differences all = CompareStates(*at.expected.state, *at.found.state);
   Differences lost;
   for (const Difference& one : all) {
-    if (IsLostSetting(one, all, run) || IsLostLabel(one, at)) lost.push_back(one);
+    if (IsLostSetting(one, all, run) || IsLostLabel(one, at)) {
+      lost.push_back(one);
+    } else if (run.action.fails_cluster && IsChangedSetting(one, at, run)) {
+      lost.emplace_back(one).when.insert(Qualifier::kChangedSetting);
+    }
   }
   return lost;
 }
@@ -237,7 +246,9 @@ Differences FinishedWorkRunsOnce(const Checkpoint& at, const Failure& run) {
                            .expected = absl::StrCat(usual),
                            .found = absl::StrCat(finished[work])});
   }
-  return WithNamesOfVictims(std::move(differences), run);
+  differences = WithNamesOfVictims(std::move(differences), run);
+  differences.append_range(RenamedRepetitions(at, run));
+  return differences;
 }
 
 // These are the commands and calls of `at-most-once`.
@@ -338,6 +349,7 @@ constexpr RequirementClause kRequirementClauses[] = {
     {.requirement = kHealthReturns, .during = AReadyPodTakesOver},
     {.requirement = kHealthReturns, .during = ResourcesRecoverWithoutNode},
     {.requirement = kNothingIsLost, .in_stage = ClaimsStay},
+    {.requirement = kNothingIsLost, .at_convergence = ClaimsStayInUse},
     {.requirement = kNothingIsLost, .in_stage = SecretValuesStay},
     {.requirement = kNothingIsLost, .at_convergence = SettingsStay},
     {.requirement = kNothingTwice, .during = ReplacementsStay},

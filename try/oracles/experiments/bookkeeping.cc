@@ -234,9 +234,9 @@ const WriteRecord* FirstFailedWrite(const RunRecord& run) {
 // Returns the faults for a restart that meets the same trouble as a process with `fault`.
 Faults RepetitionOf(Fault fault) {
   const FaultAction& action = ActionOf(fault);
-  if (action.fails_write) {
+  if (action.fails_write && fault.call().empty()) {
     fault.mutable_trigger()->mutable_write()->set_occurrence(1);
-  } else if (action.serves_old_state || action.fails_reads) {
+  } else if (action.serves_old_state || action.fails_reads || action.fails_write) {
     fault.mutable_trigger()->set_moment(Trigger::AT_RESTART);
   } else {
     return {};
@@ -485,7 +485,7 @@ std::vector<RunRequest> Bookkeeping::Rejections(const RunRecord& run, int64_t st
       requests.push_back(request);
   };
   const Fault& first = FirstFaultOf(run);
-  if (ActionOf(first).fails_write) add(first.trigger().write());
+  if (ActionOf(first).fails_write && first.call().empty()) add(first.trigger().write());
   if (const WriteRecord* failed = FirstFailedWrite(run)) {
     const auto alike = std::find_if(targets_.rbegin(), targets_.rend(), [&](const auto& target) {
       return target.step() <= step && IsAlike(target, *failed);
@@ -536,11 +536,39 @@ Bookkeeping::Trend Bookkeeping::AfterOwnFault(const Probe& probe, const RunRecor
   return Follow(probe, *first, again, 1);
 }
 
+// Returns whether a number's surplus is a multiple of an amount above 1 that the reference run
+// adds.
+bool Bookkeeping::RepeatsAmount(const Difference& one, const Comparison& compared) {
+  const std::optional<Counter> counter = CounterOf(one, compared);
+  if (!counter) return false;
+  const auto number_in = [&](const Object* object) {
+    return object == nullptr ? 0 : NumberIn(*object, *counter).value_or(0);
+  };
+  const int64_t surplus = number_in(compared.stage.state->Find(one.object)) -
+                          number_in(compared.expected.state->Find(one.object));
+  return std::ranges::any_of(UpdatesOf(one.object, reference_, compared.stage.last, snapshots_),
+                             [&](const Update& update) {
+                               const int64_t amount =
+                                   number_in(update.after) - number_in(update.before);
+                               return amount > 1 && surplus % amount == 0;
+                             });
+}
+
+bool Bookkeeping::IsTotal(const Difference& one, const Comparison& compared) {
+  const std::optional<Counter> counter = CounterOf(one, compared);
+  const Object* usual = compared.expected.state->Find(one.object);
+  if (!counter || NumberIn(*usual, *counter).value_or(0) == 0) return false;
+  const int64_t step = compared.stage.last;
+  const RunRecord* restarted = alternatives_.Restarted(reference_, step);
+  return restarted != nullptr &&
+         !HasMovedOn(usual, ObjectAt(*restarted, step, {one.object, one.field}), one.field);
+}
+
 bool Bookkeeping::MovesOn(const Difference& one, const Comparison& compared, Judge judge) {
   const Place place = PlaceOf(one, compared.differences);
   const std::optional<Versions> versions = VersionsOf(place.subject, compared);
   const bool has_moved = versions && HasMovedOn(&versions->expected, &versions->found, place.path);
-  if (!has_moved || IsResult(*versions, place.path)) return false;
+  if (!has_moved || IsResult(*versions, place.path) || RepeatsAmount(one, compared)) return false;
   const RunRecord& run = compared.run;
   Probe probe = {place, 0, judge};  // At the first step in which it has moved.
   while (probe.step < compared.stage.last &&

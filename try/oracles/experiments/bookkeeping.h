@@ -53,6 +53,8 @@ class Bookkeeping {
   // Whether each repetition of a fault moves it on, and does no other harm, or it describes the
   // last failure.
   bool IsCumulative(const Difference& one, const Comparison& compared, Judge judge);
+  // Whether such a value also counts the work of the reference run, and not the processes.
+  bool IsTotal(const Difference& one, const Comparison& compared);
 
  private:
   enum class Trend : uint8_t { kSteady, kMovesOn, kHarmful };
@@ -72,6 +74,7 @@ class Bookkeeping {
   bool IsLastSighting(const Place& place, const Comparison& compared);
   std::vector<const RunRecord*> CoarserRuns(const Place& place, const Comparison& compared);
 
+  bool RepeatsAmount(const Difference& one, const Comparison& compared);
   bool MovesOn(const Difference& one, const Comparison& compared, Judge judge);
   bool IsLastFailure(const Place& place, const Comparison& compared);
   std::vector<RunRequest> Rejections(const RunRecord& run, int64_t step) const;

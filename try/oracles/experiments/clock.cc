@@ -1,10 +1,14 @@
 #include "try/oracles/experiments/clock.h"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "try/faults/lists.h"
+#include "try/oracles/checks/effects.h"
 #include "try/oracles/checks/future_times.h"
+#include "try/oracles/checks/state.h"
 #include "try/oracles/experiments/learn.h"
 
 namespace try_ {
@@ -23,7 +27,96 @@ std::set<std::pair<Place, int64_t>> PendingTimesOf(const Stage& stage) {
   return pending;
 }
 
+// Returns what the controller has done in `later`, beyond `usual` and apart from its reports.
+Differences WorkBetween(const Stage& usual, const Stage& later) {
+  Differences work = CompareStates(*usual.state, *later.state);
+  Append(CompareEffects(usual, later, {later}, /*is_upgrade=*/false), work);
+  std::erase_if(work, IsInStatus);
+  return work;
+}
+
+// Returns the places that had only past times in `before`, and have a later one in `after`.
+std::vector<Place> RenewedPastTimes(const Stage& before, const Stage& after) {
+  auto later = TimesIn(*after.state);
+  std::vector<Place> places;
+  for (const auto& [place, times] : TimesIn(*before.state)) {
+    const bool is_past = !times.empty() && !IsFutureTime(place, *times.rbegin(), before);
+    if (is_past && !later[place].empty() && *later[place].rbegin() > *times.rbegin())
+      places.push_back(place);
+  }
+  return places;
+}
+
+// Returns for each renewal of a time whether anything else has changed since the one before.
+std::vector<bool> RenewalsOf(const Place& place, const RunRecord& run, SnapshotStore& snapshots) {
+  std::vector<bool> renewals;
+  const Snapshot* renewed = &snapshots.Get(run.initial_snapshot());
+  std::set<int64_t> times = TimesIn(*renewed)[place];
+  for (const WriteRecord& write : run.writes) {
+    if (write.snapshot().empty()) continue;
+    const Snapshot& state = snapshots.Get(write.snapshot());
+    std::set<int64_t> next = TimesIn(state)[place];
+    if (next == times) continue;
+    if (!times.empty() && !next.empty()) renewals.push_back(renewed->key != state.key);
+    renewed = &state;
+    times = std::move(next);
+  }
+  return renewals;
+}
+
 }  // namespace
+
+Differences ClockExperiments::WorkPostponedBy(const RunRecord& run) const {
+  constexpr uint32_t kWaitSeconds = 400 * 24 * 3600;
+  const Faults& faults = run.request.faults;
+  if (faults.size() != 1 || !IsCrash(faults[0]) || faults[0].replaces_pod() ||
+      faults[0].trigger().moment() != Trigger::WHILE_IDLE ||
+      !reference.observations.real_images().empty())
+    return {};
+  const Stage step = {.first = StepOf(faults[0]), .last = StepOf(faults[0])};
+  const auto stage_of = [&](const RunRecord* one) {
+    return one == nullptr ? std::nullopt : PartOf(tracer.TraceOf(*one), step);
+  };
+  const std::optional<Stage> usual = stage_of(&reference), restarted = stage_of(&run);
+  if (!usual || !restarted) return {};
+  std::vector<Place> moved = RenewedPastTimes(*usual, *restarted);
+  // These two leave out a time that each pass rewrites.
+  std::erase_if(moved,
+                [&](const Place& at) { return !RenewalsOf(at, reference, snapshots).empty(); });
+  if (moved.empty() || !WorkBetween(*usual, *restarted).empty()) return {};
+  const auto last_step = static_cast<int32_t>(step.last);
+  const RunRecord* waiting =
+      alternatives.Converging({.extended_step = static_cast<int32_t>(step.last),
+                               .extended_seconds = kWaitSeconds,
+                               .awaits_timed_work = true,
+                               .last_step = last_step});
+  const std::optional<Stage> waited = stage_of(waiting);
+  const Differences work = waited ? WorkBetween(*usual, *waited) : Differences();
+  if (work.empty()) return {};
+  std::erase_if(moved, [&](const Place& at) {
+    return std::ranges::contains(RenewalsOf(at, *waiting, snapshots), false);
+  });
+  // The controller counts from the time that its work renews, if there is one.
+  const auto stays = [&](const Place& at) { return RenewalsOf(at, *waiting, snapshots).empty(); };
+  if (!std::ranges::all_of(moved, stays)) std::erase_if(moved, stays);
+  if (moved.empty()) return {};
+  RunRequest request = run.request;
+  request.faults[0].set_seconds(
+      static_cast<uint32_t>((waited->state->time_ms - usual->state->time_ms) / 1000));
+  request.last_step = last_step;
+  const std::optional<Stage> late = stage_of(alternatives.Converging(request));
+  if (!late || !WorkBetween(*usual, *late).empty()) return {};
+  Differences differences;
+  for (const Place& place : moved) {
+    differences.push_back({.kind = CheckKind::kMovedByRestart,
+                           .object = place.subject,
+                           .field = place.path,
+                           .found = "that postpones the timed work on " + TitleOf(work[0].object),
+                           .step = step.last,
+                           .requirement = "A restart postpones no timed work."});
+  }
+  return differences;
+}
 
 void ClockExperiments::Qualify(const Stage& expected, const Stage& found, Difference& one) const {
   const auto stage_of = [&](const RunRecord& run) { return PartOf(tracer.TraceOf(run), found); };

@@ -162,6 +162,15 @@ void PrefetchExperiments(Runner& runner) {
   for (const Source source : kSources) runner.Prefetch(Variation(source, 1), 0);
 }
 
+std::vector<const RunRecord*> VariedRuns(Runner& runner) {
+  std::vector<const RunRecord*> runs;
+  for (const Source source : kSources) {
+    const RunRecord* run = runner.Run(Variation(source, 1));
+    if (run != nullptr && run->end == RunRecord::End::kConverged) runs.push_back(run);
+  }
+  return runs;
+}
+
 void LearnMask(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots) {
   const RunRecord* other = runner.Run(Variation(Source::kEntropy, 1));
   const RunRecord* later = runner.Run(Variation(Source::kClock, 1));

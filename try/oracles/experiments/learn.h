@@ -5,6 +5,7 @@
 #define TRY_ORACLES_EXPERIMENTS_LEARN_H_
 
 #include <string>
+#include <vector>
 
 #include "try/sandbox/runner.h"
 #include "try/state/snapshot.h"
@@ -18,6 +19,9 @@ inline constexpr uint32_t kSkippedSeconds = 67, kSkippedVersions = 1111;
 inline RunRequest RunWithoutShortcuts() { return {.seed = 1, .shortcuts = Shortcuts::kNone}; }
 
 void PrefetchExperiments(Runner& runner);
+
+// Returns the runs of the first experiments that converge, one for each input.
+std::vector<const RunRecord*> VariedRuns(Runner& runner);
 
 // Executes the experiments and sets the mask of `snapshots`. A part is masked only if it takes
 // three values in three runs; otherwise it is a choice.

@@ -75,7 +75,7 @@ std::string PlaceKeyOf(const InjectedFault& injected) {
                                           WriteRecord::Writer_Name(write.by()),
                                           write.verb(),
                                           object ? SelectorOf(*object) : "",
-                                          write.subresource(),
+                                          write.subresource() + injected.fault.call(),
                                           injected.sets,
                                           injected.in_step};
   return absl::StrJoin(parts, "\n");

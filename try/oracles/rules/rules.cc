@@ -72,6 +72,7 @@ bool Matches(const config::Match& match, const Difference& one, const Circumstan
 Action ActionOf(const config::Rule& rule) {
   if (rule.action() == "ignore") return Action::kIgnore;
   if (rule.action() == "warn") return Action::kWarn;
+  if (rule.action() == "ask") return Action::kAsk;
   STOPGAP_CHECK(rule.action() == "fail", "a rule has the unknown action " + rule.action());
   return Action::kFail;
 }
@@ -99,9 +100,10 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
                           Matches(rules_[same].match(), difference, circumstances);
       if (agrees) used.insert(same);
     }
-    if (action == Action::kWarn) difference.severity = Severity::kWarning;
+    difference.is_asked = action == Action::kAsk;
+    if (action == Action::kWarn || difference.is_asked) difference.severity = Severity::kWarning;
     if (action != Action::kFail) difference.reason = rules_[i].reason();
-    return action == Action::kWarn || action == Action::kFail;
+    return action != Action::kIgnore;
   }
   return true;
 }

@@ -22,7 +22,7 @@ struct Circumstances {
   std::set<std::string> ids = {};  // Of the run's roots. They are known only after the other rules.
 };
 
-enum class Action : uint8_t { kIgnore, kWarn, kFail };
+enum class Action : uint8_t { kIgnore, kWarn, kAsk, kFail };
 
 // Returns the action of a rule that has been validated.
 Action ActionOf(const config::Rule& rule);

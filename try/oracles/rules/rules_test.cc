@@ -119,6 +119,8 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kStopsChanging, "App", "status.lastSync", {kHeartbeat}, "crash"},
       {kWarn, kRepeated, "ConfigMap", "", {}, "lost-response"},
       {kWarn, kLate, "ConfigMap", "", {}, "lost-request"},
+      {kAsk, kField, "App", "status.credits", {kCumulative, kTotal}, "crash"},
+      {kAsk, kField, "ConfigMap", "data.writes", {kChangedSetting}, "evicted-pod"},
   };
 }
 

@@ -1829,7 +1829,7 @@ type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The differences that it applies to.
 	Match *Match `protobuf:"bytes,1,opt,name=match" json:"match,omitempty"`
-	// A warning is reported, but does not change the exit code.
+	// A warning is reported, but does not change the exit code. `ask` makes an unconfirmed finding.
 	Action *string `protobuf:"bytes,2,opt,name=action" json:"action,omitempty"`
 	// Why. Reports name your rules by it.
 	Reason        *string `protobuf:"bytes,3,opt,name=reason" json:"reason,omitempty"`
@@ -2285,10 +2285,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
 	"\x05merge\x18\x02 \x01(\tB\x06\x82\xb5\x18\x020\x01H\x00R\x05merge\x12\x1c\n" +
 	"\x04file\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x04fileB\b\n" +
-	"\x06source\"\x8c\x01\n" +
+	"\x06source\"\x91\x01\n" +
 	"\x04Rule\x120\n" +
-	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
-	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
+	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x127\n" +
+	"\x06action\x18\x02 \x01(\tB\x1f\x82\xb5\x18\x1b\x18\x01R\x06ignoreR\x04warnR\x03askR\x04failR\x06action\x12\x1e\n" +
 	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\x92\x02\n" +
 	"\x05Match\x12\x0e\n" +
 	"\x02id\x18\t \x03(\tR\x02id\x12\x14\n" +

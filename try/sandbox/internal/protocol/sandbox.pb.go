@@ -200,7 +200,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type Unreachable_Protocol int32
@@ -252,7 +252,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type Obstacle_Kind int32
@@ -310,7 +310,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -363,7 +363,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
 }
 
 type Streak_End int32
@@ -412,7 +412,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type Ended_Reason int32
@@ -467,7 +467,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0}
 }
 
 type Failure_Source int32
@@ -526,7 +526,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0}
 }
 
 type Facts_Field_Type int32
@@ -575,7 +575,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60, 0, 0}
 }
 
 type Request struct {
@@ -1304,6 +1304,8 @@ type RunRequest struct {
 	// The system does not converge after this many steps until this many seconds after the start.
 	ExtendedStep    int32  `protobuf:"varint,23,opt,name=extended_step,json=extendedStep,proto3" json:"extended_step,omitempty"`
 	ExtendedSeconds uint32 `protobuf:"varint,24,opt,name=extended_seconds,json=extendedSeconds,proto3" json:"extended_seconds,omitempty"`
+	// The clock's jumps keep growing in that wait, and a change beyond the horizon ends it.
+	AwaitsTimedWork bool `protobuf:"varint,40,opt,name=awaits_timed_work,json=awaitsTimedWork,proto3" json:"awaits_timed_work,omitempty"`
 	// The workload's steps with these numbers, from 1, do nothing. The others keep their numbers.
 	OmittedSteps []int32 `protobuf:"varint,25,rep,packed,name=omitted_steps,json=omittedSteps,proto3" json:"omitted_steps,omitempty"`
 	// Unless it is 0, the workload ends after the step with this number.
@@ -1452,6 +1454,13 @@ func (x *RunRequest) GetExtendedSeconds() uint32 {
 		return x.ExtendedSeconds
 	}
 	return 0
+}
+
+func (x *RunRequest) GetAwaitsTimedWork() bool {
+	if x != nil {
+		return x.AwaitsTimedWork
+	}
+	return false
 }
 
 func (x *RunRequest) GetOmittedSteps() []int32 {
@@ -1907,6 +1916,7 @@ type Fault struct {
 	PodIndex     uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
 	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // A container of that Pod that runs an image, or an init container.
 	Image        string `protobuf:"bytes,18,opt,name=image,proto3" json:"image,omitempty"`                        // The image of one of that Pod's containers, which never starts.
+	Call         string `protobuf:"bytes,19,opt,name=call,proto3" json:"call,omitempty"`                          // A Call.text. The action then fails that call, and not the API server's.
 	// After a crash, the controller's Pods are deleted and get successors. Otherwise only their
 	// containers restart. A shutdown and an upgrade always replace them.
 	ReplacesPod   bool `protobuf:"varint,16,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
@@ -2063,6 +2073,13 @@ func (x *Fault) GetImage() string {
 	return ""
 }
 
+func (x *Fault) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
 func (x *Fault) GetReplacesPod() bool {
 	if x != nil {
 		return x.ReplacesPod
@@ -2131,6 +2148,60 @@ func (x *Trigger) GetStep() int32 {
 	return 0
 }
 
+// The controller's calls to its application or database that differ only in their values. A
+// mutating HTTP call is a WriteRecord instead.
+type Call struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"` // "GET Service shop/web /users/*", or "SQL SELECT id FROM users WHERE name = ?".
+	IsWrite       bool                   `protobuf:"varint,2,opt,name=is_write,json=isWrite,proto3" json:"is_write,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Call) Reset() {
+	*x = Call{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Call) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Call) ProtoMessage() {}
+
+func (x *Call) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Call.ProtoReflect.Descriptor instead.
+func (*Call) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Call) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Call) GetIsWrite() bool {
+	if x != nil {
+		return x.IsWrite
+	}
+	return false
+}
+
 // A moment of a run, as the numbers of WriteRecords and of convergence points that precede it.
 type Position struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2142,7 +2213,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2225,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2238,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Position) GetWrites() uint32 {
@@ -2199,7 +2270,7 @@ type Injection struct {
 
 func (x *Injection) Reset() {
 	*x = Injection{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2282,7 @@ func (x *Injection) String() string {
 func (*Injection) ProtoMessage() {}
 
 func (x *Injection) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2295,7 @@ func (x *Injection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Injection.ProtoReflect.Descriptor instead.
 func (*Injection) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Injection) GetPosition() *Position {
@@ -2270,7 +2341,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2353,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2366,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Start) GetPosition() *Position {
@@ -2350,7 +2421,7 @@ type RunningPod struct {
 
 func (x *RunningPod) Reset() {
 	*x = RunningPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2433,7 @@ func (x *RunningPod) String() string {
 func (*RunningPod) ProtoMessage() {}
 
 func (x *RunningPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2446,7 @@ func (x *RunningPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
 func (*RunningPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RunningPod) GetName() string {
@@ -2442,7 +2513,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2525,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2538,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -2551,7 +2622,7 @@ type FieldNames struct {
 
 func (x *FieldNames) Reset() {
 	*x = FieldNames{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2634,7 @@ func (x *FieldNames) String() string {
 func (*FieldNames) ProtoMessage() {}
 
 func (x *FieldNames) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2647,7 @@ func (x *FieldNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldNames.ProtoReflect.Descriptor instead.
 func (*FieldNames) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FieldNames) GetNames() []string {
@@ -2599,7 +2670,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2682,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2695,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2717,7 +2788,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2800,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +2813,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2973,7 +3044,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3056,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3069,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Frame) GetFunction() string {
@@ -3040,7 +3111,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3123,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3136,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -3139,7 +3210,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3222,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3235,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -3287,7 +3358,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3370,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3383,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -3355,7 +3426,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3438,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3451,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -3399,7 +3470,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3411,7 +3482,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3424,7 +3495,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -3485,7 +3556,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3568,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3581,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -3694,7 +3765,7 @@ type Premise struct {
 
 func (x *Premise) Reset() {
 	*x = Premise{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3706,7 +3777,7 @@ func (x *Premise) String() string {
 func (*Premise) ProtoMessage() {}
 
 func (x *Premise) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3719,7 +3790,7 @@ func (x *Premise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Premise.ProtoReflect.Descriptor instead.
 func (*Premise) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Premise) GetInvariant() string {
@@ -3757,7 +3828,7 @@ type StuckPod struct {
 
 func (x *StuckPod) Reset() {
 	*x = StuckPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +3840,7 @@ func (x *StuckPod) String() string {
 func (*StuckPod) ProtoMessage() {}
 
 func (x *StuckPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +3853,7 @@ func (x *StuckPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckPod.ProtoReflect.Descriptor instead.
 func (*StuckPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StuckPod) GetName() string {
@@ -3827,7 +3898,7 @@ type Guess struct {
 
 func (x *Guess) Reset() {
 	*x = Guess{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +3910,7 @@ func (x *Guess) String() string {
 func (*Guess) ProtoMessage() {}
 
 func (x *Guess) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +3923,7 @@ func (x *Guess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guess.ProtoReflect.Descriptor instead.
 func (*Guess) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Guess) GetCall() string {
@@ -3901,7 +3972,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3913,7 +3984,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3926,7 +3997,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -4002,7 +4073,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4014,7 +4085,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4027,7 +4098,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -4077,7 +4148,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4160,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4173,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -4131,7 +4202,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4143,7 +4214,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4156,7 +4227,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -4203,7 +4274,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4286,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4299,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -4313,7 +4384,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4325,7 +4396,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4338,7 +4409,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -4376,7 +4447,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4459,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4472,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -4457,7 +4528,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4540,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4553,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -4604,7 +4675,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4687,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4700,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Condition) GetType() string {
@@ -4679,7 +4750,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4691,7 +4762,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4704,7 +4775,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4740,7 +4811,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4823,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4836,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4802,7 +4873,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4885,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4898,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4873,7 +4944,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4885,7 +4956,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4898,7 +4969,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -4950,7 +5021,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4962,7 +5033,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4975,7 +5046,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -5012,7 +5083,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5024,7 +5095,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5037,7 +5108,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -5086,7 +5157,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5098,7 +5169,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5111,7 +5182,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -5188,7 +5259,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5200,7 +5271,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5213,7 +5284,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -5248,6 +5319,7 @@ type Ended struct {
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
 	ListedCustom  []string `protobuf:"bytes,18,rep,name=listed_custom,json=listedCustom,proto3" json:"listed_custom,omitempty"`  // Those of them that are custom kinds, and were listed.
+	Calls         []*Call  `protobuf:"bytes,40,rep,name=calls,proto3" json:"calls,omitempty"`                                    // In the order of their first use.
 	Locks         []string `protobuf:"bytes,19,rep,name=locks,proto3" json:"locks,omitempty"`                                    // The Leases that are leader election locks, as NAMESPACE/NAME.
 	Notified      []string `protobuf:"bytes,14,rep,name=notified,proto3" json:"notified,omitempty"`                              // Kinds for which a watch had an event after its initial ones.
 	StreamsLists  bool     `protobuf:"varint,15,opt,name=streams_lists,json=streamsLists,proto3" json:"streams_lists,omitempty"` // Whether the controller asked for a streaming list.
@@ -5283,7 +5355,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5295,7 +5367,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5308,7 +5380,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -5405,6 +5477,13 @@ func (x *Ended) GetReadDirectly() []string {
 func (x *Ended) GetListedCustom() []string {
 	if x != nil {
 		return x.ListedCustom
+	}
+	return nil
+}
+
+func (x *Ended) GetCalls() []*Call {
+	if x != nil {
+		return x.Calls
 	}
 	return nil
 }
@@ -5508,7 +5587,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5520,7 +5599,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5533,7 +5612,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -5592,7 +5671,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5604,7 +5683,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5617,7 +5696,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5754,7 +5833,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5766,7 +5845,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5779,7 +5858,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5853,7 +5932,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5865,7 +5944,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5878,7 +5957,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -5936,7 +6015,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5948,7 +6027,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5961,7 +6040,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -6030,7 +6109,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6042,7 +6121,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6055,7 +6134,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -6189,7 +6268,7 @@ type CreatedObject struct {
 
 func (x *CreatedObject) Reset() {
 	*x = CreatedObject{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6201,7 +6280,7 @@ func (x *CreatedObject) String() string {
 func (*CreatedObject) ProtoMessage() {}
 
 func (x *CreatedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6214,7 +6293,7 @@ func (x *CreatedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatedObject.ProtoReflect.Descriptor instead.
 func (*CreatedObject) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CreatedObject) GetKey() string {
@@ -6250,7 +6329,7 @@ type OwnPod struct {
 
 func (x *OwnPod) Reset() {
 	*x = OwnPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6262,7 +6341,7 @@ func (x *OwnPod) String() string {
 func (*OwnPod) ProtoMessage() {}
 
 func (x *OwnPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6275,7 +6354,7 @@ func (x *OwnPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
 func (*OwnPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OwnPod) GetInitialized() uint32 {
@@ -6305,7 +6384,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6317,7 +6396,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6330,7 +6409,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{58}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -6401,7 +6480,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6413,7 +6492,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6426,7 +6505,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -6560,7 +6639,7 @@ type WriteName_Change struct {
 
 func (x *WriteName_Change) Reset() {
 	*x = WriteName_Change{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6572,7 +6651,7 @@ func (x *WriteName_Change) String() string {
 func (*WriteName_Change) ProtoMessage() {}
 
 func (x *WriteName_Change) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[62]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6628,7 +6707,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6640,7 +6719,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6653,7 +6732,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -6682,7 +6761,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6694,7 +6773,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6707,7 +6786,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -6742,7 +6821,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[71]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6754,7 +6833,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[71]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6767,7 +6846,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6850,7 +6929,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0fdescribed_kinds\x18\v \x03(\tR\x0edescribedKinds\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf7\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\x06\n" +
 	"\n" +
 	"RunRequest\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x1f\n" +
@@ -6870,7 +6949,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
-	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x12#\n" +
+	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x12*\n" +
+	"\x11awaits_timed_work\x18( \x01(\bR\x0fawaitsTimedWork\x12#\n" +
 	"\romitted_steps\x18\x19 \x03(\x05R\fomittedSteps\x12\x1b\n" +
 	"\tlast_step\x18\x1a \x01(\x05R\blastStep\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
@@ -6922,7 +7002,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04SETS\x10\x00\x12\n" +
 	"\n" +
 	"\x06CLEARS\x10\x01\x12\v\n" +
-	"\aCHANGES\x10\x02\"\xb4\x04\n" +
+	"\aCHANGES\x10\x02\"\xc8\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -6943,7 +7023,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
 	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x12\x14\n" +
-	"\x05image\x18\x12 \x01(\tR\x05image\x12!\n" +
+	"\x05image\x18\x12 \x01(\tR\x05image\x12\x12\n" +
+	"\x04call\x18\x13 \x01(\tR\x04call\x12!\n" +
 	"\freplaces_pod\x18\x10 \x01(\bR\vreplacesPod\"\x9a\x02\n" +
 	"\aTrigger\x125\n" +
 	"\x06moment\x18\x01 \x01(\x0e2\x1d.try_.protocol.Trigger.MomentR\x06moment\x120\n" +
@@ -6959,7 +7040,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vBEFORE_STEP\x10\x05\x12\x0e\n" +
 	"\n" +
 	"AT_RESTART\x10\x06\x12\x11\n" +
-	"\rWHILE_HELD_UP\x10\a\"@\n" +
+	"\rWHILE_HELD_UP\x10\a\"5\n" +
+	"\x04Call\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x19\n" +
+	"\bis_write\x18\x02 \x01(\bR\aisWrite\"@\n" +
 	"\bPosition\x12\x16\n" +
 	"\x06writes\x18\x01 \x01(\rR\x06writes\x12\x1c\n" +
 	"\tconverged\x18\x02 \x01(\rR\tconverged\"\xa4\x01\n" +
@@ -7282,7 +7366,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xe5\a\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x90\b\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -7300,7 +7384,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x01(\rR\brestarts\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12#\n" +
 	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12#\n" +
-	"\rlisted_custom\x18\x12 \x03(\tR\flistedCustom\x12\x14\n" +
+	"\rlisted_custom\x18\x12 \x03(\tR\flistedCustom\x12)\n" +
+	"\x05calls\x18( \x03(\v2\x13.try_.protocol.CallR\x05calls\x12\x14\n" +
 	"\x05locks\x18\x13 \x03(\tR\x05locks\x12\x1a\n" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
@@ -7469,7 +7554,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(WriteName_Change_Verb)(0),     // 0: try_.protocol.WriteName.Change.Verb
 	(Trigger_Moment)(0),            // 1: try_.protocol.Trigger.Moment
@@ -7495,172 +7580,174 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*WriteName)(nil),              // 21: try_.protocol.WriteName
 	(*Fault)(nil),                  // 22: try_.protocol.Fault
 	(*Trigger)(nil),                // 23: try_.protocol.Trigger
-	(*Position)(nil),               // 24: try_.protocol.Position
-	(*Injection)(nil),              // 25: try_.protocol.Injection
-	(*Start)(nil),                  // 26: try_.protocol.Start
-	(*RunningPod)(nil),             // 27: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 28: try_.protocol.Opened
-	(*FieldNames)(nil),             // 29: try_.protocol.FieldNames
-	(*SkippedInput)(nil),           // 30: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 31: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 32: try_.protocol.Frame
-	(*PodGroup)(nil),               // 33: try_.protocol.PodGroup
-	(*Converged)(nil),              // 34: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 35: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 36: try_.protocol.Question
-	(*Answer)(nil),                 // 37: try_.protocol.Answer
-	(*Observations)(nil),           // 38: try_.protocol.Observations
-	(*Premise)(nil),                // 39: try_.protocol.Premise
-	(*StuckPod)(nil),               // 40: try_.protocol.StuckPod
-	(*Guess)(nil),                  // 41: try_.protocol.Guess
-	(*Unreachable)(nil),            // 42: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 43: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 44: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 45: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 46: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 47: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 48: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 49: try_.protocol.ObjectView
-	(*Condition)(nil),              // 50: try_.protocol.Condition
-	(*Obstacle)(nil),               // 51: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 52: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 53: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 54: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 55: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 56: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 57: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 58: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 59: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 60: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 61: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 62: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 63: try_.protocol.Controlled
-	(*Failure)(nil),                // 64: try_.protocol.Failure
-	(*Snapshot)(nil),               // 65: try_.protocol.Snapshot
-	(*CreatedObject)(nil),          // 66: try_.protocol.CreatedObject
-	(*OwnPod)(nil),                 // 67: try_.protocol.OwnPod
-	(*ExecRecord)(nil),             // 68: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 69: try_.protocol.Facts
-	nil,                            // 70: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 71: try_.protocol.RunRequest.EnvironmentEntry
-	(*WriteName_Change)(nil),       // 72: try_.protocol.WriteName.Change
-	nil,                            // 73: try_.protocol.Opened.KindsEntry
-	(*ControlRequest_Start)(nil),   // 74: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 75: try_.protocol.ControlRequest.Cluster
-	nil,                            // 76: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 77: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 78: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 79: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 80: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 81: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 82: try_.config.Campaign
-	(*Step)(nil),                   // 83: try_.config.Step
+	(*Call)(nil),                   // 24: try_.protocol.Call
+	(*Position)(nil),               // 25: try_.protocol.Position
+	(*Injection)(nil),              // 26: try_.protocol.Injection
+	(*Start)(nil),                  // 27: try_.protocol.Start
+	(*RunningPod)(nil),             // 28: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 29: try_.protocol.Opened
+	(*FieldNames)(nil),             // 30: try_.protocol.FieldNames
+	(*SkippedInput)(nil),           // 31: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 32: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 33: try_.protocol.Frame
+	(*PodGroup)(nil),               // 34: try_.protocol.PodGroup
+	(*Converged)(nil),              // 35: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 36: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 37: try_.protocol.Question
+	(*Answer)(nil),                 // 38: try_.protocol.Answer
+	(*Observations)(nil),           // 39: try_.protocol.Observations
+	(*Premise)(nil),                // 40: try_.protocol.Premise
+	(*StuckPod)(nil),               // 41: try_.protocol.StuckPod
+	(*Guess)(nil),                  // 42: try_.protocol.Guess
+	(*Unreachable)(nil),            // 43: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 44: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 45: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 46: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 47: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 48: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 49: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 50: try_.protocol.ObjectView
+	(*Condition)(nil),              // 51: try_.protocol.Condition
+	(*Obstacle)(nil),               // 52: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 53: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 54: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 55: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 56: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 57: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 58: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 59: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 60: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 61: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 62: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 63: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 64: try_.protocol.Controlled
+	(*Failure)(nil),                // 65: try_.protocol.Failure
+	(*Snapshot)(nil),               // 66: try_.protocol.Snapshot
+	(*CreatedObject)(nil),          // 67: try_.protocol.CreatedObject
+	(*OwnPod)(nil),                 // 68: try_.protocol.OwnPod
+	(*ExecRecord)(nil),             // 69: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 70: try_.protocol.Facts
+	nil,                            // 71: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 72: try_.protocol.RunRequest.EnvironmentEntry
+	(*WriteName_Change)(nil),       // 73: try_.protocol.WriteName.Change
+	nil,                            // 74: try_.protocol.Opened.KindsEntry
+	(*ControlRequest_Start)(nil),   // 75: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 76: try_.protocol.ControlRequest.Cluster
+	nil,                            // 77: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 78: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 79: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 80: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 81: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 82: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 83: try_.config.Campaign
+	(*Step)(nil),                   // 84: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	15, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	16, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	61, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	18, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	11, // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	37, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	28, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	31, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	34, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	36, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	59, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	64, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	63, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	19, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	17, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	13, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
-	14, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	82, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	70, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	14, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	71, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	22, // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
-	83, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	2,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
-	21, // 24: try_.protocol.WriteTarget.title:type_name -> try_.protocol.WriteName
-	72, // 25: try_.protocol.WriteName.changes:type_name -> try_.protocol.WriteName.Change
-	23, // 26: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	1,  // 27: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	20, // 28: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	24, // 29: try_.protocol.Injection.position:type_name -> try_.protocol.Position
-	24, // 30: try_.protocol.Start.position:type_name -> try_.protocol.Position
-	30, // 31: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	73, // 32: try_.protocol.Opened.kinds:type_name -> try_.protocol.Opened.KindsEntry
-	2,  // 33: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	60, // 34: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	33, // 35: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	27, // 36: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	32, // 37: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	60, // 38: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	35, // 39: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	33, // 40: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	27, // 41: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	46, // 42: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	46, // 43: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	53, // 44: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	52, // 45: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	55, // 46: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	56, // 47: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	57, // 48: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	57, // 49: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
-	58, // 50: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	42, // 51: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	40, // 52: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
-	41, // 53: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
-	45, // 54: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	44, // 55: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	43, // 56: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	39, // 57: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
-	3,  // 58: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	46, // 59: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	31, // 60: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	49, // 61: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	60, // 62: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	57, // 63: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	48, // 64: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	60, // 65: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	33, // 66: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	47, // 67: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	50, // 68: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	51, // 69: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	4,  // 70: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	5,  // 71: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	52, // 72: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	54, // 73: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	6,  // 74: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	54, // 75: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	7,  // 76: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	38, // 77: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	25, // 78: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
-	26, // 79: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
-	74, // 80: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	62, // 81: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	62, // 82: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	75, // 83: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	62, // 84: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	62, // 85: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	76, // 86: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	77, // 87: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	8,  // 88: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	78, // 89: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	79, // 90: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	68, // 91: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	80, // 92: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	67, // 93: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
-	66, // 94: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
-	81, // 95: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	0,  // 96: try_.protocol.WriteName.Change.verb:type_name -> try_.protocol.WriteName.Change.Verb
-	29, // 97: try_.protocol.Opened.KindsEntry.value:type_name -> try_.protocol.FieldNames
-	9,  // 98: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	15,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	16,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	62,  // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	18,  // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	11,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
+	38,  // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	29,  // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	32,  // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	35,  // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	37,  // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	60,  // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	65,  // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	64,  // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	19,  // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	17,  // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	13,  // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
+	14,  // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
+	83,  // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	71,  // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	14,  // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
+	72,  // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	22,  // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
+	84,  // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	2,   // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
+	21,  // 24: try_.protocol.WriteTarget.title:type_name -> try_.protocol.WriteName
+	73,  // 25: try_.protocol.WriteName.changes:type_name -> try_.protocol.WriteName.Change
+	23,  // 26: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
+	1,   // 27: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	20,  // 28: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	25,  // 29: try_.protocol.Injection.position:type_name -> try_.protocol.Position
+	25,  // 30: try_.protocol.Start.position:type_name -> try_.protocol.Position
+	31,  // 31: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	74,  // 32: try_.protocol.Opened.kinds:type_name -> try_.protocol.Opened.KindsEntry
+	2,   // 33: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	61,  // 34: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	34,  // 35: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	28,  // 36: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	33,  // 37: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	61,  // 38: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	36,  // 39: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	34,  // 40: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	28,  // 41: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	47,  // 42: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	47,  // 43: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	54,  // 44: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	53,  // 45: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	56,  // 46: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	57,  // 47: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	58,  // 48: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	58,  // 49: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
+	59,  // 50: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	43,  // 51: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	41,  // 52: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
+	42,  // 53: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	46,  // 54: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	45,  // 55: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	44,  // 56: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	40,  // 57: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
+	3,   // 58: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	47,  // 59: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	32,  // 60: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	50,  // 61: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	61,  // 62: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	58,  // 63: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	49,  // 64: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	61,  // 65: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	34,  // 66: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	48,  // 67: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	51,  // 68: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	52,  // 69: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	4,   // 70: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	5,   // 71: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	53,  // 72: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	55,  // 73: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	6,   // 74: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	55,  // 75: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	7,   // 76: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	39,  // 77: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	26,  // 78: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
+	27,  // 79: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
+	24,  // 80: try_.protocol.Ended.calls:type_name -> try_.protocol.Call
+	75,  // 81: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	63,  // 82: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	63,  // 83: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	76,  // 84: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	63,  // 85: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	63,  // 86: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	77,  // 87: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	78,  // 88: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	8,   // 89: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	79,  // 90: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	80,  // 91: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	69,  // 92: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	81,  // 93: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	68,  // 94: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	67,  // 95: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
+	82,  // 96: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	0,   // 97: try_.protocol.WriteName.Change.verb:type_name -> try_.protocol.WriteName.Change.Verb
+	30,  // 98: try_.protocol.Opened.KindsEntry.value:type_name -> try_.protocol.FieldNames
+	9,   // 99: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -7694,7 +7781,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[51].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[52].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -7709,7 +7796,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   72,
+			NumMessages:   73,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

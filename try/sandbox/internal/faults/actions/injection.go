@@ -27,6 +27,11 @@ func newInjection(fault *protocol.Fault) (*injection, error) {
 		return nil, fmt.Errorf("the sandbox has no action %q; see internal/faults/actions/actions.go", fault.GetAction())
 	}
 	one := &injection{Fault: fault, action: newAction()}
+	if fault.Call != "" {
+		one.action = new(failedCall)
+	} else if fault.Action == "lost-response" && fault.Pod != "" {
+		one.action = new(lostResponseOfPod)
+	}
 	if moment := one.moment(); moment == protocol.Trigger_BEFORE_WRITE || moment == protocol.Trigger_AFTER_WRITE {
 		one.target.WriteTarget = fault.Trigger.Write
 	}

@@ -21,12 +21,6 @@ var mutatingMethods = []string{http.MethodPost, http.MethodPut, http.MethodPatch
 // IsMutating reports whether a call to the application counts as a write.
 func IsMutating(x *lockstep.Exchange) bool { return slices.Contains(mutatingMethods, x.Method) }
 
-// Reading notes a call of the controller to its application that is not mutating.
-func (s *Session) Reading(x *lockstep.Exchange, to application.Target) {
-	s.host.Read(CallGroup+"/"+to.Kind, to.Namespace, to.Name+x.URL.Path)
-	s.Note(x.Method+" "+to.String()+" "+x.URL.RequestURI(), x.Payload)
-}
-
 // Call serves a mutating call of the controller to its application, which forward sends to the stub.
 // It counts as a write, so write faults apply. The controller does not run meanwhile.
 func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func() *response) (result *response) {

@@ -75,9 +75,12 @@ func readError(q *request, code int32) *metav1.Status {
 // ListedCustom returns the custom kinds of ReadDirectly that were listed.
 func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.usage.listed)) }
 
-// NextStep lets a failed-read fault affect the same reads again.
+// NextStep lets a fault affect the same reads and calls again.
 func (s *Session) NextStep() {
 	for _, f := range s.readFailures {
+		clear(f.failed)
+	}
+	for _, f := range s.callFailures {
 		clear(f.failed)
 	}
 }

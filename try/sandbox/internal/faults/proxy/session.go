@@ -79,6 +79,8 @@ type Session struct {
 	outage outage
 	client
 
+	losesCommitResponse bool
+
 	readsEvents bool
 	events      map[string]*response // those that are not stored, by name
 	deferred    []*upstream.Request  // their writes
@@ -90,6 +92,7 @@ type usage struct {
 	read, listed      map[string]bool // see ReadDirectly and ListedCustom
 	staleReadable     map[string]bool
 	streamsLists      bool
+	calls             []*protocol.Call
 }
 
 // client is the state that ends with the controller's processes, including the faults of their connections.
@@ -106,6 +109,7 @@ type client struct {
 	listDelays    []delay
 	stale         staleness
 	readFailures  []*ReadFailure
+	callFailures  []*callFailure
 	disconnection disconnection
 }
 

@@ -42,7 +42,9 @@ func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Re
 	if proxy.IsMutating(x) {
 		return r.session.Call(x, stub.Target, func() *lockstep.Response { return stub.Await(x) })
 	}
-	r.session.Reading(x, stub.Target)
+	if failure := r.session.Reading(x, stub.Target, r.config.State.External); failure != nil {
+		return failure
+	}
 	return stub.Stream(x)
 }
 

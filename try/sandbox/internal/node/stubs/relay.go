@@ -6,7 +6,7 @@ import (
 )
 
 // RelayDependency copies bytes in both directions until server ends, and closes it. Call it in the task of client.
-// It records each change before the controller or a Pod gets the response.
+// It records each change before the controller or a Pod gets the response, and ends early if a fault loses that.
 func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 	defer server.Close()
 	connection := s.dependency.traffic.NewConnection()
@@ -18,6 +18,11 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 		r := s.runOf(client)
 		if !server.Readable() {
 			request := client.Take()
+			if r != nil {
+				request = connection.Intercept(request, func(one postgres.Statement) bool {
+					return r.session.FailsStatement(one.Shape, one.IsWrite, r.config.State.External)
+				})
+			}
 			connection.Request(request)
 			if r != nil {
 				r.beforeRequest()
@@ -38,6 +43,9 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 				r.noteResponse(outcome)
 			} else if s.run != nil && client.Owner.Role == lockstep.Pod && !client.Owner.IsClient {
 				s.run.noteResponseToPod(client.Owner, outcome)
+			}
+			if s.run != nil && s.run.session.LosesCommitResponse() {
+				return
 			}
 			client.Write(response)
 		}

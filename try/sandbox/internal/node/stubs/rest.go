@@ -57,7 +57,9 @@ func (a *restStub) serve(client *lockstep.Conn, to application.Target) {
 			return r.session.Call(x, to, func() *lockstep.Response { return a.respond(x) })
 		}
 		if r != nil {
-			r.session.Reading(x, to)
+			if failure := r.session.Reading(x, to, r.config.State.External); failure != nil {
+				return failure
+			}
 		}
 		return a.respond(x)
 	})

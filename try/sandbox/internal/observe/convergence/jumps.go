@@ -41,6 +41,11 @@ func (t *Tracker) LongJump(now time.Time, longestWait time.Duration) time.Durati
 	if !hasWaited || t.createsPeriodically(now) {
 		return 0
 	}
+	return t.GrowingJump(now)
+}
+
+// GrowingJump returns the next of those jumps, whatever the system does.
+func (t *Tracker) GrowingJump(now time.Time) time.Duration {
 	return min(2*now.Sub(t.origin), t.lastJump*5/2)
 }
 

@@ -131,7 +131,7 @@ func (r *run) jumpOrConverge() {
 	now, nextTimer := r.Now(), s.world.NextTimer()
 	horizonEnd := r.tracker.Deadline(now)
 	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
-	jump := r.lengthened(usual)
+	jump := max(r.lengthened(usual), r.jumpToTimedWork(horizonEnd))
 	waits := []time.Time{r.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil(), r.faults.Deadline()}
 	shortEnd := r.short.Deadline(r.tracker, now)
 	isEarly := !shortEnd.IsZero()
@@ -169,10 +169,32 @@ func (r *run) jumpOrConverge() {
 
 // earliestConvergence implements RunRequest.extended_step. It returns the zero time in other steps.
 func (r *run) earliestConvergence() time.Time {
-	if r.request.ExtendedStep != r.state.StepsDone || !r.sandbox.world.Virtual() {
+	if r.request.ExtendedStep != r.state.StepsDone || !r.sandbox.world.Virtual() || r.timedWork == hasWoken {
 		return time.Time{}
 	}
 	return r.began.Add(time.Duration(r.request.ExtendedSeconds) * time.Second)
+}
+
+// timedWork is the progress of RunRequest.awaits_timed_work.
+type timedWork int
+
+const (
+	isBusy timedWork = iota
+	isAsleep
+	hasWoken
+)
+
+// jumpToTimedWork implements RunRequest.awaits_timed_work. It returns 0 unless the run waits beyond the horizon.
+func (r *run) jumpToTimedWork(horizonEnd time.Time) time.Duration {
+	switch {
+	case !r.request.AwaitsTimedWork || r.earliestConvergence().IsZero():
+	case !r.Now().Before(horizonEnd):
+		r.timedWork = isAsleep
+		return r.tracker.GrowingJump(r.Now())
+	case r.timedWork == isAsleep:
+		r.timedWork = hasWoken
+	}
+	return 0
 }
 
 // lengthened applies the shortcut of RunRequest.longest_wait_ms to a jump. The controller may be counting

@@ -12,10 +12,10 @@ import (
 	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/kubelet"
-	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
@@ -87,6 +87,7 @@ type run struct {
 	// See Ended.
 	longestWaitMs   []int64
 	hasSilentTimers bool
+	timedWork       timedWork
 	hasPodFiles     bool
 
 	// See Observations.
@@ -449,6 +450,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) (err error) {
 		StaleReadable:   session.StaleReadable(),
 		StreamsLists:    session.StreamsLists(),
 		ReadDirectly:    session.ReadDirectly(),
+		Calls:           session.Calls(),
 		ListedCustom:    session.ListedCustom(),
 		Locks:           sortedSet(r.starts.locks, r.locks.Leases()),
 		Injections:      r.faults.Finish(),
