@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <utility>
+#include <fstream>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
@@ -64,12 +65,14 @@ void AddProjectOfReplay(const Command& command, ReplayFlags& flags) {
       .Excludes("--example");
 }
 
-// A release archive has the scenarios next to the executable. See base::Root.
+// A release archive has the scenarios and its revision next to the executable. See base::Root.
 void FindArchive() {
   std::error_code error;
   const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
-  if (std::filesystem::exists(directory / "scenarios", error))
-    setenv("STOPGAP_ROOT", directory.c_str(), /*overwrite=*/0);
+  if (!std::filesystem::exists(directory / "scenarios", error)) return;
+  setenv("STOPGAP_ROOT", directory.c_str(), /*overwrite=*/0);
+  if (std::string revision; std::ifstream(directory / "REVISION") >> revision)
+    setenv("STOPGAP_REVISION", revision.c_str(), /*overwrite=*/0);
 }
 
 }  // namespace

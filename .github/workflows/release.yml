@@ -8,7 +8,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      options: --privileged  # The tests create namespaces and trace processes.
+      options: --privileged --init  # The tests create namespaces, and trace and orphan processes.
     timeout-minutes: 120
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates

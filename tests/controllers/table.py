@@ -267,7 +267,7 @@ CASES = (
     *bug("wrong-manager", "ConfigMap shop/members.*member-1", 'crashes after "create Secret',
          CHANGE, only("crash")),
     *bug("annotation-dropped", "annotations.*applied",
-         '"App sets `applied`.*" is temporarily rejected', only("rejected-write")),
+         '"App sets `.*applied`.*" is temporarily rejected', only("rejected-write")),
     fine("fine-debounced", only("crash")),
     *(Case(f"gives-up-in-{field}",
            campaign("fails-at-once", {"env": [f"FIELD={field}"], "faults": ["crash"]}),

@@ -41,6 +41,12 @@ def test_the_gate_runs_without_root(root, directory):
         assert expected in run.stdout + run.stderr
 
 
+def test_names_its_revision(root):
+    revision = subprocess.check_output(["git", "describe", "--always"], cwd=TREE, text=True).strip()
+    assert f"(revision {revision}" in subprocess.check_output(
+        [root / "stopgap", "--version"], env={}, text=True)
+
+
 def test_no_regression_is_saved_in_the_archive(root):
     run = subprocess.run(
         ["./stopgap", "replay", "scenarios/regressions/policy-loses-its-key.schedule",

@@ -860,6 +860,21 @@ class TestRegression:
             project.stopgap(code, "try", f"--shard={k}/2", f"--json={k}.json")
         assert "fails with 3 of 3" in project.stopgap(1, "merge", "1.json", "2.json")
 
+    @pytest.mark.parametrize("value", ["short", "long" * 20])
+    def test_a_patch_is_found_by_its_value(self, project, value):
+        def use(controller, merge):
+            step = f"{{patch: {{object: Task/a, merge: {{spec: {{{merge}}}}}}}}}"
+            self.use(project, controller, f"{{a: {{faults: [crash], steps: [{step}]}}}}")
+
+        use("random-name", f"z: {value}, a: 1")
+        project.stopgap(1, "try")
+        use("good", f"z: {value}, a: 1")
+        project.stopgap(0, "replay", self.FOUND, "--save-regression=leak")
+        use("random-name", f"a: 1, z: {value}")
+        project.stopgap(1, "replay", self.KEPT)
+        use("random-name", f"a: 2, z: {value}")
+        assert "have changed" in project.stopgap(125, "replay", self.KEPT)
+
     def test_a_fix_may_replace_a_generated_name(self, project):
         self.keep(project, "random-name")
         self.use(project, "random-name")

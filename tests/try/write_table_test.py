@@ -152,6 +152,6 @@ def test_no_other_file_is_overwritten(gated):
     notes = gated.directory / "notes.md"
     notes.write_text("# Notes\n")
     assert "not a table" in gated.test(2, f"--table={notes}")
-    assert "named twice" in gated.test(2, f"--summary={gated.file}")
+    assert "refusing to overwrite" in gated.test(2, f"--summary={gated.file}")
     assert "without --workload" in gated.test(2, f"--table={gated.file}", f"--focus={MARK}")
     assert notes.read_text() == "# Notes\n" and ROWS in gated.file.read_text()

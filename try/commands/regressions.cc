@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <filesystem>
 #include <set>
+#include <ranges>
 
-#include "absl/algorithm/container.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
+#include "nlohmann/json.hpp"
+#include "try/config/campaign.h"
 
 namespace try_ {
 namespace {
@@ -29,6 +31,27 @@ absl::StatusOr<std::set<std::string>> ScheduleFilesAt(const std::string& path) {
 // Returns the workload's name and steps as a schedule has them.
 schedule::Trigger AsWritten(const config::Workload& workload) {
   return RedactedTrigger(TriggerOf({}, workload.campaign), workload.campaign);
+}
+
+// Sorts the keys of the patch in a step's name.
+std::string WithSortedPatch(const std::string& name) {
+  const size_t begin = name.find('{'), end = name.rfind('}');
+  if (begin == name.npos || end == name.npos || end < begin) return name;
+  const auto patch = nlohmann::json::parse(name.substr(begin, end + 1 - begin), nullptr, false);
+  return patch.is_discarded() ? name : name.substr(0, begin) + patch.dump() + name.substr(end + 1);
+}
+
+// Faults refer to steps by their numbers, so steps may only have been appended. A file may have a
+// patch, or the digest of a long one, as the project has spelt it.
+bool HasStepsOf(const schedule::Trigger& trigger, const config::Workload& workload) {
+  const schedule::Trigger current = AsWritten(workload);
+  const std::vector<std::string> spelt = config::StepNamesOf(workload.campaign);
+  return trigger.steps_size() <= current.steps_size() &&
+         std::ranges::all_of(std::views::iota(0, trigger.steps_size()), [&](int at) {
+           const std::string& saved = trigger.steps(at);
+           return WithSortedPatch(saved) == WithSortedPatch(current.steps(at)) ||
+                  saved == spelt[at + 1];
+         });
 }
 
 }  // namespace
@@ -72,9 +95,7 @@ SavedTrigger PrepareTrigger(const schedule::Trigger& trigger, const WrittenSched
     return saved;
   };
   if (workload == nullptr) return unreached("the project has no workload " + trigger.workload());
-  // Faults refer to steps by their numbers, so steps may only have been appended.
-  const schedule::Trigger current = AsWritten(*workload);
-  if (absl::c_mismatch(trigger.steps(), current.steps()).first != trigger.steps().end())
+  if (!HasStepsOf(trigger, *workload))
     return unreached("the steps of the workload " + trigger.workload() + " have changed");
   saved.trigger = ExpandedTrigger(trigger, workload->campaign);
   return saved;

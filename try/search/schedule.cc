@@ -8,6 +8,7 @@
 #include "try/config/campaign.h"
 #include "try/search/planner.h"
 #include "try/state/targets.h"
+#include "nlohmann/json.hpp"
 
 namespace try_ {
 
@@ -68,7 +69,12 @@ schedule::Run ScheduleOf(const RunRecord& run, SnapshotStore& snapshots) {
 schedule::Trigger TriggerOf(const schedule::Run& run, const config::Campaign& campaign) {
   schedule::Trigger trigger;
   trigger.set_workload(campaign.name());
-  const std::vector<std::string> steps = config::StepNamesOf(campaign);
+  config::Campaign sorted = campaign;  // The name of a patch must not depend on its spelling.
+  for (config::Step& step : *sorted.mutable_steps()) {
+    const auto patch = nlohmann::json::parse(step.patch().merge(), nullptr, false);
+    if (!patch.is_discarded()) step.mutable_patch()->set_merge(patch.dump());
+  }
+  const std::vector<std::string> steps = config::StepNamesOf(sorted);
   trigger.mutable_steps()->Assign(steps.begin() + 1, steps.end());
   *trigger.mutable_run() = run;
   for (Fault& fault : *trigger.mutable_run()->mutable_faults()) fault = AsScheduled(fault);
