@@ -1,4 +1,4 @@
-# Derives the durable-write table of an Apply, and fails if writes.md differs from it.
+# With --table, derives the durable-write table of an Apply for both families.
 kubernetes: '1.37'
 namespace: ptah
 install: {helm: chart, values: [values.yaml]}
@@ -13,7 +13,6 @@ images:
 cluster-controllers: [-ttl-after-finished]
 horizon: 90s
 
-table: writes.md
 table-fields: [status.activeOperation.type, status.phase]
 faults: [crash, lost-response]
 focus:

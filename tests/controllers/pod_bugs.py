@@ -178,7 +178,7 @@ def restarts_starting_pod(app):
 
 @case("Pod", "ConfigMap")
 def latched(app):
-    """Turns writes off for good when a member fails. No requirement shows it."""
+    """Turns writes off for good when a member fails."""
     settings = ensure("ConfigMap", "settings", owned_by(app), data={"writes": "on"})
     if any(map(has_failed, list_objects("Pod"))):
         patch(settings, data={"writes": "off"})

@@ -424,8 +424,8 @@ CASES = (
          only("unready-pod")),
     *bug("restarts-starting-pod", "Pod shop/db-. is deleted needlessly", "is evicted",
          only("evicted-pod")),
-    Case("latched", campaign("latched", only("failed-pod")),
-         output=r"(?s)^(?!.*WARNING).*not judged: \d+ other difference"),
+    Case("latched", campaign("latched", only("failed-pod")), output="UNCONFIRMED 1.*data.writes",
+         is_inconclusive=True),
     *bug("named-with-prefix", "Pod shop/main metadata.labels", "evicted",
          only("evicted-pod", "crash")),
     *warning("update-forgets-field", r"Grace.*after the edit: 20;\s+created\s+directly: 10",
@@ -519,7 +519,8 @@ CASES = (
     *question("stays-read-only", r"field:\s+\[.ConfigMap\s+shop/settings:\s+data.writes.]",
               only("evicted-pod")),
     Case("may-stay-read-only", campaign("stays-read-only", only("evicted-pod"), rule(
-        check=["field"], field=["ConfigMap shop/settings: data.writes"]))),
+        check=["field"], field=["ConfigMap shop/settings: data.writes"])),
+         output=r"(?s)^(?!.*WARNING).*not judged: \d+ other difference"),
     Case("must-become-writable", campaign("stays-read-only", only("evicted-pod"), rule(
         "fail", check=["field"], field=["ConfigMap shop/settings: data.writes"])), "data.writes"),
     *bug("error-is-absence", "external.*folders", 'the call "GET Service shop/web /folders" fails',

@@ -295,16 +295,17 @@ class TestAdvice:
             3, "check", "adds_user", {"env": ["API=api.example.com:81"]})
 
     def test_an_error_only_warns_if_it_stops(self, stopgap):
-        assert re.search("warning: .*missing TLS", stopgap(0, "try", "gives_advice", {}))
+        output = stopgap(0, "try", "gives_advice", {})
+        assert "warning: 1 stopped error" in output and "missing TLS" not in output
         assert "keeps logging" in stopgap(3, "check", "gives_advice", {}, "forever")
 
     @pytest.mark.parametrize("command", ["check", "try"])
-    def test_a_long_error_is_shortened_and_printed_once(self, stopgap, command):
+    def test_only_check_prints_a_long_error_shortened_and_once(self, stopgap, command):
         line = '{"level":"error","msg":"%s","context":"' + "x" * 200 + '","error":"no quota"}'
         script = (f"while sleep 20; do printf '{line}\\n' one two; done &"
                   f" exec {PROGRAM} gives_advice")
         output = stopgap(3, command, "", {"processes": [{"command": ["sh", "-c", script]}]})
-        assert (output.count("no quota"), "xxx" in output) == (1, False), output
+        assert (output.count("no quota"), "xxx" in output) == (command == "check", False), output
 
     def test_an_error_counts_if_a_call_may_have_failed(self, stopgap):
         settings = {"rest-api": REST_API, "hosts": ["api.example.com"]}

@@ -98,7 +98,7 @@ def test_a_step_that_does_something_else_is_never_folded(page):
 def test_each_job_has_one_name_in_all_steps(page, campaign):
     failing = campaign.bug["comparison"]["failing"]
     rows = [row["failing"] for row in campaign.bug["comparison"]["rows"]]
-    second = [step["label"] for step in failing].index(CREATE + "2")
+    second = [step["label"] for step in failing].index(CREATE + "2 (in Reconcile)")
     page.execute_script(f"choose('cause-1', {rows.index(second)})")
     assert CREATE + "2" in texts(page, ".row[aria-selected=true]")[0]
     assert "Job default/backup-*2 is created" in texts(page, ".panes")[0]
@@ -189,7 +189,8 @@ def test_a_replay_shows_the_whole_log_without_secret_values(campaign, try_progra
 
 
 def test_kubectl_sees_the_paused_step(campaign, try_program):
-    step = [one["label"] for one in campaign.bug["comparison"]["failing"]].index(CREATE)
+    step = [one["label"] for one in campaign.bug["comparison"]["failing"]].index(
+        CREATE + " (in Reconcile)")
     with running([try_program, "replay", "schedules/1/1.schedule", "--trust",
                   f"--pause-at={step}"],
                  cwd=campaign.directory, text=True, stdout=subprocess.PIPE) as replay:

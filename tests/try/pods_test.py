@@ -219,12 +219,14 @@ def test_check_lists_the_images_and_needs_verify_to_pass(project):
     assert "`verify` fails before the first step: empty" in output
 
 
-def test_a_crash_loop_after_a_fault_is_reported_with_its_output(project):
+def test_a_crash_loop_after_a_fault_has_its_output_in_the_replay(project):
     project.stopgap(0, "try", project.with_pod(LOCK % "true", faults=["killed-container"]))
     output = project.stopgap(
         1, "try", project.with_pod(LOCK % "exit 1", faults=["killed-container"]))
     assert "BUG 1  Pod default/app is in a crash loop" in output
-    assert re.search(r"this\s+output:\s+locked", output)
+    assert "locked" not in output
+    replay = project.stopgap(1, "replay", "schedules/latest/1.schedule")
+    assert re.search(r"this\s+output:\s+locked", replay)
 
 
 def test_a_sidecar_is_killed_too(project):

@@ -323,7 +323,7 @@ class TestFile:
     def test_no_output_replaces_the_file(self, project):
         project.write({"stopgap.yaml": GOOD})
         for flag in ("--json", "--html"):
-            assert "overwritten" in project.stopgap(2, "try", flag, "./stopgap.yaml")
+            assert "refusing to overwrite" in project.stopgap(2, "try", flag, "./stopgap.yaml")
         assert project.read() == GOOD
 
     def test_helm_gets_the_release_namespace_and_values(self, project):
@@ -705,7 +705,7 @@ class TestWorkloads:
         output = project.stopgap(1, "try")
         assert output.count("\n") <= 20, output
         assert (output.count("found: "), output.count("BUG ")) == (1, 1), output
-        assert r"logged      ERROR \x1b[2Kleaked" in output
+        assert "logged      a new error" in output and "leaked" not in output
         # The fake sandbox takes each step as an edit, and cannot create its result directly.
         assert re.search(
             r"b: 1 bug; \d+ runs; wrote Job \(1\), Task \(1\); evidence: Ready=True\n"

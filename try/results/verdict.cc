@@ -233,8 +233,8 @@ Conclusion ConclusionOf(const Result& result) {
     return {CampaignReport::failed, Plural(result.causes_size(), "bug") + when};
   }
   if (UnconfirmedIn(result) > 0) {
-    return {CampaignReport::inconclusive, absl::StrCat("inconclusive; ", UnconfirmedText(result),
-                                                       ", after a guess of `rest-api`")};
+    return {CampaignReport::inconclusive,
+            absl::StrCat("inconclusive; ", UnconfirmedText(result), ", with a question for you")};
   }
   const bool lacks_evidence = result.campaign().lacks_evidence();
   if (!result.inconclusive().empty() && !lacks_evidence) {
