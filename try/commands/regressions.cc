@@ -2,16 +2,16 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <set>
 #include <ranges>
+#include <set>
 
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "try/results/schedule_file.h"
-#include "try/search/schedule.h"
 #include "nlohmann/json.hpp"
 #include "try/config/campaign.h"
+#include "try/results/schedule_file.h"
+#include "try/search/schedule.h"
 
 namespace try_ {
 namespace {

@@ -177,10 +177,9 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
     const reports::RunStep& step = runs.failing(row.failing());
     rows.push_back(absl::StrCat(row.reference(), " ", step.label()));
   }
-  EXPECT_THAT(rows,
-              testing::ElementsAre("0 starts", "1 create Job default/a-*", "-1 restarts",
-                                   "-1 create Job default/a-*2",
-                                   "2 Task sets `job` (default/a)", "3 converges"));
+  EXPECT_THAT(rows, testing::ElementsAre("0 starts", "1 create Job default/a-*", "-1 restarts",
+                                         "-1 create Job default/a-*2",
+                                         "2 Task sets `job` (default/a)", "3 converges"));
   EXPECT_THAT(result_.DebugString(), testing::Not(HasSubstr("about to create Job")));
   EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
   ASSERT_EQ(runs.failing(4).changes_size(), 1);

@@ -5,10 +5,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "nlohmann/json.hpp"
 #include "try/config/campaign.h"
 #include "try/search/planner.h"
 #include "try/state/targets.h"
-#include "nlohmann/json.hpp"
 
 namespace try_ {
 

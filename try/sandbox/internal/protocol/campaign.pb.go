@@ -244,7 +244,7 @@ type Campaign struct {
 	// The first rule that matches decides, and the default rules follow yours. A difference without a
 	// rule is a bug.
 	Rules []*Rule `protobuf:"bytes,34,rep,name=rules" json:"rules,omitempty"`
-	// The checked-in [table of durable writes](table.md), such as `docs/writes.md`. `try` fails if a
+	// The checked-in [table of durable writes](table.md), such as `writes.md`. `try` fails if a
 	// row differs.
 	Table *string `protobuf:"bytes,35,opt,name=table" json:"table,omitempty"`
 	// Paths of fields that tell a table's repeated writes apart and describe an ending, such as
