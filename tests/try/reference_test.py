@@ -221,9 +221,9 @@ class TestCheck:
                           "seq 100; echo skipTLSVerify must be set; seq -f '  at %g' 30; exit 1")
         output = project.stopgap(2, "try")
         assert "the controller exited with code 1\n" in output
-        assert "skipTLSVerify must be set\n" in output
+        assert "skipTLSVerify" not in output
         assert list(project.root.glob("schedules/1/*.log")) == []
-        project.stopgap(2, "check")
+        assert "skipTLSVerify must be set\n" in project.stopgap(2, "check")
         assert "1\n2\n3\n" in project.read("schedules/2/reference.log")
 
     def test_try_saves_an_interrupted_reference_run(self, project):
@@ -259,7 +259,7 @@ class TestCheck:
         project.configure("sh", "-c", """kubectl get namespace default -o yaml |
             sed 's/^  labels:/&\\n    a: b/' | kubectl replace --validate=false -f -
             exec sleep infinity""")
-        assert '"update Namespace default"' in project.stopgap(1, "try", "--faults=conflict")
+        assert '"Namespace sets `' in project.stopgap(1, "try", "--faults=conflict")
 
     def test_the_files_of_the_image_are_read_only(self, project):
         project.write("source/kept", "")
