@@ -80,11 +80,11 @@ def test_a_failed_pod_is_named_after_its_deletion_and_no_report_quotes_it(projec
         "job work 'ttlSecondsAfterFinished: 0,'", apply=[project.write("trust.yaml", TRUST)],
         pod_stub=f"echo starting; echo unwelcome {PASSWORD}; exit 7", **NEVER)
     output = project.run(3, "try", "--json=result.json")
-    assert re.search(r"Pod/default/work-\S+ fails: its container main exited with code 7; "
-                     "its last line: unwelcome <redacted>", output)
-    assert "PGHOST" not in output
+    assert re.search(r"Pod/default/work-\S+ fails: its container main exited with code 7", output)
+    assert "PGHOST" not in output and "unwelcome" not in output
     report = (project.directory / "result.json").read_text()
     assert "exited with code 7" in report
     for file in [project.directory / "result.json", *project.directory.glob("schedules/1/*")]:
         assert "unwelcome" not in file.read_text(), file
         assert PASSWORD not in file.read_text(), file
+    assert "its last line: unwelcome <redacted>" in project.run(3, "check")
