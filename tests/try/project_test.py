@@ -244,7 +244,8 @@ class TestFile:
         for key, schema in project.schema["properties"].items():
             assert schema["description"], key
             assert f"| `{key}` |" in page
-            assert (f"  --{key} " in flags) == (f"Flag: `--{key}`" in page), key
+            has_flag = f"  --{key} " in flags and key != "table"  # That flag writes the file.
+            assert has_flag == (f"Flag: `--{key}`" in page), key
 
     def test_a_schedule_holds_the_whole_campaign(self, project):
         project.write({"task.yaml": TASK, "stopgap.yaml": """

@@ -92,18 +92,21 @@ std::optional<Difference> Repetition(const Subject& glob, const Creations& usual
   const int64_t restarts = std::ssize(run.starts) - 1 + run.restarts;
   // After a fault, a late object may come just before the next one that is due. So one full period
   // counts only if it has begun on time, before the fault had an effect.
-  const WriteRecord* on_time_end = run.writes.data() + run.injections[0].writes_before_effect();
+  const int64_t unaffected_writes = run.injections[0].writes_before_effect();
+  const bool is_retry = restarts == 0 && FaultThat(&FaultAction::hides_success, run.request);
   int64_t excused = restarts + std::ssize(run.injections), counted_until_ms = -1;
   for (const WriteRecord* first : all) {
     const int64_t count = CountFrom(*first, window_ms, all);
     if (count <= expected || first->ms() <= counted_until_ms) continue;
     counted_until_ms = first->ms() + window_ms;
-    if (first > on_time_end - (first->faulted() ? 0 : 1) && excused-- > 0) continue;
-    const RunRecord* idle = restarted(first->step());
-    if (idle == nullptr) continue;
-    const int64_t surplus = SurplusOfRestart(CreationsOf(glob, *idle, snapshots), *idle);
-    const bool is_retry = restarts == 0 && FaultThat(&FaultAction::hides_success, run.request);
-    if (count <= expected + (is_retry ? 0 : surplus * std::max<int64_t>(1, restarts))) continue;
+    const bool is_on_time = first->faulted() || first - run.writes.data() < unaffected_writes;
+    if (!is_on_time && excused-- > 0) continue;
+    if (!is_retry) {
+      const RunRecord* idle = restarted(first->step());
+      if (idle == nullptr) continue;
+      const int64_t surplus = SurplusOfRestart(CreationsOf(glob, *idle, snapshots), *idle);
+      if (count <= expected + (surplus * std::max<int64_t>(1, restarts))) continue;
+    }
     return Difference{.kind = CheckKind::kRepeated,
                       .object = glob,
                       .expected = absl::StrCat(expected),

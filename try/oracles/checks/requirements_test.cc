@@ -377,10 +377,10 @@ TEST_F(RequirementsTest, ARolloutMustNotStartAnUpdatedReplacementOver) {
 
 TEST_F(RequirementsTest, OtherDifferencesAreListedWithoutAVerdict) {
   const Play play = [](Cluster& c) {
-    c.Put("ConfigMap/settings", "'data':{'writes':'on'}");
+    c.Put("ConfigMap/settings", "'data':{'epoch':'1'}");
     c.Install();
     if (!c.Evict()) return;
-    c.Put("ConfigMap/settings", "'data':{'writes':'off'}");
+    c.Put("ConfigMap/settings", "'data':{'epoch':'2'}");
     c.Put("NetworkPolicy/fence", "");
     c.ReplacePod("db-1");
   };
