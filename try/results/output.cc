@@ -209,6 +209,15 @@ reports::Result Output::ResultOfRepetition(const RunResult& run, const RunRecord
   check.set_status(reports::Check::passed);
   finding.set_number(1);
   if (!finding.logged_error().empty()) finding.set_logged_error(FirstNewError(*run.run, reference));
+  if (finding.actual().contains(kLoggedText) && run.run->end == RunRecord::End::kConverged) {
+    // The schedule lacks the last output of a Pod that keeps failing.
+    for (const protocol::ClusterView& view : run.run->observations.views()) {
+      for (const protocol::ObjectView& object : view.objects()) {
+        if (object.obstacle().kind() == protocol::Obstacle::CONTAINER_KEEPS_FAILING)
+          finding.set_logged_error(object.obstacle().message());
+      }
+    }
+  }
   finding.add_seen_in(check.name());
   *finding.mutable_timeline() = TimelineOf(run, session_.snapshots());
   *result.add_causes() = finding;

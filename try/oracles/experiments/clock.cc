@@ -47,21 +47,16 @@ std::vector<Place> RenewedPastTimes(const Stage& before, const Stage& after) {
   return places;
 }
 
-// Returns for each renewal of a time whether anything else has changed since the one before.
-std::vector<bool> RenewalsOf(const Place& place, const RunRecord& run, SnapshotStore& snapshots) {
-  std::vector<bool> renewals;
-  const Snapshot* renewed = &snapshots.Get(run.initial_snapshot());
-  std::set<int64_t> times = TimesIn(*renewed)[place];
+// Returns whether a write of the run replaces a time at `place` by another.
+bool IsRenewedIn(const RunRecord& run, const Place& place, SnapshotStore& snapshots) {
+  std::set<int64_t> times = TimesIn(snapshots.Get(run.initial_snapshot()))[place];
   for (const WriteRecord& write : run.writes) {
     if (write.snapshot().empty()) continue;
-    const Snapshot& state = snapshots.Get(write.snapshot());
-    std::set<int64_t> next = TimesIn(state)[place];
-    if (next == times) continue;
-    if (!times.empty() && !next.empty()) renewals.push_back(renewed->key != state.key);
-    renewed = &state;
+    std::set<int64_t> next = TimesIn(snapshots.Get(write.snapshot()))[place];
+    if (!times.empty() && !next.empty() && next != times) return true;
     times = std::move(next);
   }
-  return renewals;
+  return false;
 }
 
 }  // namespace
@@ -80,9 +75,8 @@ Differences ClockExperiments::WorkPostponedBy(const RunRecord& run) const {
   const std::optional<Stage> usual = stage_of(&reference), restarted = stage_of(&run);
   if (!usual || !restarted) return {};
   std::vector<Place> moved = RenewedPastTimes(*usual, *restarted);
-  // These two leave out a time that each pass rewrites.
-  std::erase_if(moved,
-                [&](const Place& at) { return !RenewalsOf(at, reference, snapshots).empty(); });
+  // This leaves out a time that each pass rewrites.
+  std::erase_if(moved, [&](const Place& at) { return IsRenewedIn(reference, at, snapshots); });
   if (moved.empty() || !WorkBetween(*usual, *restarted).empty()) return {};
   const auto last_step = static_cast<int32_t>(step.last);
   const RunRecord* waiting =
@@ -93,13 +87,9 @@ Differences ClockExperiments::WorkPostponedBy(const RunRecord& run) const {
   const std::optional<Stage> waited = stage_of(waiting);
   const Differences work = waited ? WorkBetween(*usual, *waited) : Differences();
   if (work.empty()) return {};
-  std::erase_if(moved, [&](const Place& at) {
-    return std::ranges::contains(RenewalsOf(at, *waiting, snapshots), false);
-  });
   // The controller counts from the time that its work renews, if there is one.
-  const auto stays = [&](const Place& at) { return RenewalsOf(at, *waiting, snapshots).empty(); };
+  const auto stays = [&](const Place& at) { return !IsRenewedIn(*waiting, at, snapshots); };
   if (!std::ranges::all_of(moved, stays)) std::erase_if(moved, stays);
-  if (moved.empty()) return {};
   RunRequest request = run.request;
   request.faults[0].set_seconds(
       static_cast<uint32_t>((waited->state->time_ms - usual->state->time_ms) / 1000));
