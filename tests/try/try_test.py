@@ -158,7 +158,7 @@ def test_random_binary_state_cannot_be_compared(try_program):
 
 
 def test_fatal_panic_differs_from_invalid_input(try_program):
-    for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, None))):
+    for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, "undecided"))):
         code, report, output = try_controller(try_program, ["sh", "-c", f"echo {line}; exit 2"], {})
         assert (code, report.get("verdict")) == expected, output
 
