@@ -77,6 +77,7 @@ inline constexpr char kReady[] = "Ready";
 inline constexpr char kApprovalRequired[] = "ApprovalRequired";
 inline constexpr char kArtifactVerified[] = "ArtifactVerified";
 inline constexpr char kWaitingForLease[] = "WaitingForLease";  // Present only while it is True.
+inline constexpr char kStalled[] = "Stalled";                  // Likewise.
 // PtahSchema only.
 inline constexpr char kArtifactResolved[] = "ArtifactResolved";
 inline constexpr char kEngineSupported[] = "EngineSupported";
@@ -143,6 +144,7 @@ inline constexpr char kMigrationJobCleanupDeferred[] = "MigrationJobCleanupDefer
 inline constexpr char kJobCleanupRefused[] = "JobCleanupRefused";
 inline constexpr char kRequestFailed[] = "RequestFailed";
 inline constexpr char kRequestRefused[] = "RequestRefused";
+inline constexpr char kReconcileFailed[] = "ReconcileFailed";
 inline constexpr char kJobLeftBehind[] = "JobLeftBehind";
 inline constexpr char kLeaseLeftToExpire[] = "LeaseLeftToExpire";
 inline constexpr char kProofAbandoned[] = "ProofAbandoned";

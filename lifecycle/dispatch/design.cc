@@ -59,6 +59,7 @@ std::vector<Design> NamedDesigns() {
   newer.policy.lists_owned_jobs = false;
   newer.policy.reviews_deletions = false;
   newer.policy.fences_lease = false;
+  newer.policy.releases_any_epoch = false;
   newer.policy.reserves_time_for_sql = false;
 
   Design execution{.name = "execution", .policy = newer.policy};

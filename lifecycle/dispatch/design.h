@@ -81,6 +81,9 @@ struct Policy {
   bool reviews_deletions = true;
   // A manager cannot take the Lease for a claim that another has retired (fence-the-lease).
   bool fences_lease = true;
+  // A retired operation frees its Lease even under an epoch that it has not recorded. Otherwise
+  // that Lease expires (release-the-realm).
+  bool releases_any_epoch = true;
   // Half of an Apply's window is reserved for its SQL. Otherwise SQL may start until the window
   // ends (set-the-apply-deadlines).
   bool reserves_time_for_sql = true;

@@ -1,17 +1,18 @@
 #include "lifecycle/dispatch/refusal.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
+#include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/rules/create_class.h"
 
 namespace lifecycle::dispatch {
 
 namespace {
-
-constexpr char kReconcileFailed[] = "ReconcileFailed";
 
 // Returns whether the controller itself failed on what it read, and so will fail again.
 bool IsCausedByStoredState(const absl::Status& error) {
@@ -23,6 +24,18 @@ bool IsCausedByStoredState(const absl::Status& error) {
 std::string WithItsRequest(const absl::Status& error) {
   const std::string request = api::RequestOf(error);
   return absl::StrCat(request, request.empty() ? "" : ": ", error.message());
+}
+
+bool IsAboutAPlan(const absl::Status& error) {
+  using enum api::Kind;
+  const std::string request = api::RequestOf(error);
+  const auto names = [&](api::Kind kind) {
+    return request.contains(" " + api::ShortName({kind, "", ""})) ||
+           request == absl::StrCat("list ", api::KindName(kind));
+  };
+  return std::ranges::any_of(std::array{kPtahSchemaPlan, kPtahSchemaPlanChunk, kPtahSchemaApproval,
+                                        kPtahMigrationPlan, kPtahMigrationApproval},
+                             names);
 }
 
 }  // namespace
@@ -46,9 +59,27 @@ api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,
                  "a request has failed, and is retried: " + WithItsRequest(ended.status));
   } else if (IsCausedByStoredState(ended.status)) {
     client.Journal("report-a-failed-pass");
-    client.Event(resource, true, kReconcileFailed, ended.status.message());
+    client.Event(resource, true, api::event::kReconcileFailed, ended.status.message());
   }
   return ended;
+}
+
+std::optional<std::string> LastingCauseOf(const absl::Status& error, const api::Key& resource) {
+  if (!rules::WasRefused(error) && !IsCausedByStoredState(error)) return std::nullopt;
+  const std::string request = api::RequestOf(error);
+  const bool status_is_unwritable =
+      absl::IsDataLoss(error) ||
+      request == absl::StrCat("patch ", api::ShortName(resource), " status");
+  if (status_is_unwritable || request.starts_with("create job/")) return std::nullopt;
+  return WithItsRequest(error);
+}
+
+std::optional<std::string> ReportRefusedPlan(const absl::Status& error, const api::Key& resource,
+                                             api::Client& client) {
+  if (!rules::WasRefused(error) || !IsAboutAPlan(error)) return std::nullopt;
+  client.Journal("report-a-refused-plan");
+  ReportRefusal(api::PassResult::Error(error), resource, client);
+  return "the plan cannot be published: " + WithItsRequest(error);
 }
 
 }  // namespace lifecycle::dispatch

@@ -66,13 +66,19 @@ api::PendingLockRelease ReleaseOfProof(const api::PendingObservation& proof) {
 }
 
 absl::Status ReleaseRealm(const Context& context, const api::Key& resource,
-                          absl::string_view resource_uid, const api::PendingLockRelease& release) {
+                          absl::string_view resource_uid, const api::ActiveOperation& claim,
+                          const api::PendingLockRelease& release) {
+  const bool is_retired = claim.id() != release.operation_id();
+  const lease::Match match = is_retired && context.design.policy.releases_any_epoch
+                                 ? lease::Match::kHolder
+                                 : lease::Match::kHolderAndEpoch;
   ASSIGN_OR_RETURN(
       const lease::Released released,
       lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
                      resource_uid, release,
-                     context.design.policy.fences_lease ? lease::Fence::kYes : lease::Fence::kNo));
-  if (released == lease::Released::kLeftToExpire) {
+                     context.design.policy.fences_lease ? lease::Fence::kYes : lease::Fence::kNo,
+                     match));
+  if (is_retired && released == lease::Released::kLeftToExpire) {
     ReportLeaseLeftToExpire(release.coordination_digest(), resource, context.client);
   }
   return absl::OkStatus();

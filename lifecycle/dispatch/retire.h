@@ -22,6 +22,7 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/context.h"
+#include "lifecycle/dispatch/stall.h"
 #include "lifecycle/rules/retirement.h"
 
 namespace lifecycle::dispatch {
@@ -67,10 +68,12 @@ Resource StatusAlone(const Resource& read) {
   return next;
 }
 
-// Releases the Lease that `release` names, on behalf of `resource`. Emits a Warning Event if the
-// operation holds it under another epoch, so that it has to expire. Errors: as lease::Release.
+// Releases the Lease that `release` names, on behalf of `resource`, whose claim is `claim`. If that
+// is the same operation's next attempt, it keeps a Lease of another epoch. Emits a Warning Event if
+// the Lease has to expire. Errors: as lease::Release.
 absl::Status ReleaseRealm(const Context& context, const api::Key& resource,
-                          absl::string_view resource_uid, const api::PendingLockRelease& release);
+                          absl::string_view resource_uid, const api::ActiveOperation& claim,
+                          const api::PendingLockRelease& release);
 
 // Releases the Lease in status.pendingLockRelease, if any, then clears that field and updates
 // `resource` (release-the-realm, lease-released, release-cleared). Returns the error of either
@@ -80,9 +83,11 @@ absl::Status PerformRelease(const Context& context, api::Stored<Resource>& resou
   if (!resource->status().has_pending_lock_release()) return absl::OkStatus();
   context.client.Journal("release-the-realm");
   RETURN_IF_ERROR(ReleaseRealm(context, api::KeyOf(*resource), resource->metadata().uid(),
+                               resource->status().active_operation(),
                                resource->status().pending_lock_release()));
   Resource next = StatusAlone(*resource);
   next.mutable_status()->clear_pending_lock_release();
+  EndStallOnProgress(resource->status(), *next.mutable_status());
   ASSIGN_OR_RETURN(resource,
                    context.client.Patch(resource, std::move(next), api::Subresource::kStatus));
   return absl::OkStatus();

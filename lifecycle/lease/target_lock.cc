@@ -322,7 +322,7 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
 absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
                                  absl::string_view coordination_namespace,
                                  absl::string_view resource_uid,
-                                 const api::PendingLockRelease& release, Fence fence) {
+                                 const api::PendingLockRelease& release, Fence fence, Match match) {
   if (!api::IsDigest(release.coordination_digest()) || release.operation_id().empty()) {
     return absl::InvalidArgumentError(
         "the release needs a coordination digest and an operation ID");
@@ -336,7 +336,8 @@ absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
         {.request_has_epoch = !release.lease_epoch().empty(),
          .stored = stored.has_value(),
          .holder_equal = stored && (*stored)->spec().holder_identity() == holder,
-         .epoch_equal = stored && EpochOf(**stored) == release.lease_epoch()});
+         .epoch_equal =
+             match == Match::kHolder || (stored && EpochOf(**stored) == release.lease_epoch())});
     if (step == rules::ReleaseStep::kError) {
       return absl::InvalidArgumentError("the release has no Lease epoch");
     }

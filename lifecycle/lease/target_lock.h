@@ -64,19 +64,26 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
 // The release's write makes its write conflict (fence-the-lease).
 enum class Fence { kNo, kYes };
 
+// What a Lease must have in common with a release.
+//
+// A pass can stop between taking the Lease and recording its epoch. The holder alone identifies the
+// acquisition once the operation is retired, because no operation's ID is used again.
+enum class Match { kHolderAndEpoch, kHolder };
+
 enum class Released {
   kNotHeld,       // The operation does not hold the Lease, or no longer does.
   kLeftToExpire,  // It holds the Lease under another epoch than the release names.
 };
 
-// Clears the Lease's holder if holder and epoch match `release`. Also succeeds if the Lease is
-// missing or has a different holder or epoch, so the call can be repeated.
+// Clears the Lease's holder if the Lease matches `release`. Also succeeds if the Lease is missing
+// or does not match, so the call can be repeated.
 // Errors: InvalidArgument if `release` is incomplete; Aborted after five conflicts; any other API
 // error.
 absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
                                  absl::string_view coordination_namespace,
                                  absl::string_view resource_uid,
-                                 const api::PendingLockRelease& release, Fence fence = Fence::kNo);
+                                 const api::PendingLockRelease& release, Fence fence = Fence::kNo,
+                                 Match match = Match::kHolderAndEpoch);
 
 }  // namespace lifecycle::lease
 

@@ -31,13 +31,14 @@ class TargetLockTest : public ::testing::Test {
   absl::StatusOr<Acquisition> Take(const std::string& operation, const std::string& expected = "") {
     return Acquire(client_, memory_, kNamespace, RequestOf(operation, expected));
   }
-  absl::Status GiveBack(const std::string& operation, const std::string& epoch) {
+  absl::Status GiveBack(const std::string& operation, const std::string& epoch,
+                        Match match = Match::kHolderAndEpoch) {
     api::PendingLockRelease release;
     release.set_coordination_digest(digest_);
     release.set_operation_id(operation);
     release.set_lease_duration_seconds(kDurationSeconds);
     release.set_lease_epoch(epoch);
-    return Release(client_, memory_, kNamespace, "uid-schema", release).status();
+    return Release(client_, memory_, kNamespace, "uid-schema", release, Fence::kNo, match).status();
   }
   const api::Lease& Lease() const {
     return env_.At<api::Lease>(kNamespace, rules::LeaseName(digest_));
@@ -280,6 +281,14 @@ TEST_F(TargetLockTest, MismatchedReleaseWritesNothing) {
   EXPECT_TRUE(GiveBack("other", taken->epoch).ok());
   EXPECT_TRUE(env_.writes().empty());
   EXPECT_FALSE(Lease().spec().holder_identity().empty());
+}
+
+TEST_F(TargetLockTest, AReleaseByHolderFreesAnyEpochOfThatHolder) {
+  const auto taken = Take("op");
+  EXPECT_TRUE(GiveBack("other", taken->epoch, Match::kHolder).ok());
+  EXPECT_FALSE(Lease().spec().holder_identity().empty());
+  EXPECT_TRUE(GiveBack("op", api::EpochOf(std::string(16, 'x')), Match::kHolder).ok());
+  EXPECT_TRUE(Lease().spec().holder_identity().empty());
 }
 
 TEST_F(TargetLockTest, AReleaseOfAnAbsentLeaseIsDone) {

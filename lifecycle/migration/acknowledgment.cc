@@ -79,6 +79,8 @@ absl::Status StoreAcknowledged(const PtahMigrationRunAcknowledgment& acknowledgm
     status.clear_unresolved_run();
     ShowPhase(api::phase::kPending, moment, status);
     status.set_next_reconciliation_time_ms(moment.now_ms);
+    // A dirty history stays an obstacle until a reading shows that it is repaired.
+    if (dispatch::IsTrue(status.conditions(), api::condition::kBlocked)) return;
     SetCondition(api::condition::kBlocked, false, api::reason::kRunAcknowledged, "", moment,
                  status);
   });

@@ -59,6 +59,23 @@ absl::Status MarkStale(const StoredApproval& approval, absl::string_view reason,
   return pass.client().Patch(approval, std::move(next), api::Subresource::kStatus).status();
 }
 
+// Without a `plan_uid`, marks the approvals of every plan.
+absl::Status MarkUnspentStale(const std::optional<std::string>& plan_uid, absl::string_view reason,
+                              Pass& pass) {
+  ASSIGN_OR_RETURN(std::vector<StoredApproval> approvals, OldestFirst(pass));
+  for (const StoredApproval& approval : approvals) {
+    if ((plan_uid && approval->spec().plan_ref().uid() != plan_uid) ||
+        approval->spec().migration_ref().uid() != pass.metadata().uid() ||
+        HasTrue(approval->status(), api::condition::kStale) ||
+        HasTrue(approval->status(), api::condition::kConsumed)) {
+      continue;
+    }
+    pass.client().Journal("retire-approvals-with-their-plan");
+    RETURN_IF_ERROR(MarkStale(approval, reason, pass));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool HasTrue(const api::DecisionStatus& status, absl::string_view type) {
@@ -110,18 +127,11 @@ absl::Status MarkConsumed(const StoredApproval& approval, Pass& pass) {
 absl::Status MarkPlanApprovalsStale(const std::string& plan_uid, absl::string_view reason,
                                     Pass& pass) {
   if (plan_uid.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(std::vector<StoredApproval> approvals, OldestFirst(pass));
-  for (const StoredApproval& approval : approvals) {
-    if (approval->spec().plan_ref().uid() != plan_uid ||
-        approval->spec().migration_ref().uid() != pass.metadata().uid() ||
-        HasTrue(approval->status(), api::condition::kStale) ||
-        HasTrue(approval->status(), api::condition::kConsumed)) {
-      continue;
-    }
-    pass.client().Journal("retire-approvals-with-their-plan");
-    RETURN_IF_ERROR(MarkStale(approval, reason, pass));
-  }
-  return absl::OkStatus();
+  return MarkUnspentStale(plan_uid, reason, pass);
+}
+
+absl::Status MarkAllApprovalsStale(absl::string_view reason, Pass& pass) {
+  return MarkUnspentStale(std::nullopt, reason, pass);
 }
 
 }  // namespace lifecycle::migration

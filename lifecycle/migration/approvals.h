@@ -49,6 +49,8 @@ absl::Status MarkConsumed(const StoredApproval& approval, Pass& pass);
 // caller must not drop the plan.
 absl::Status MarkPlanApprovalsStale(const std::string& plan_uid, absl::string_view reason,
                                     Pass& pass);
+// The same for the approvals of any of the migration's plans.
+absl::Status MarkAllApprovalsStale(absl::string_view reason, Pass& pass);
 
 }  // namespace lifecycle::migration
 

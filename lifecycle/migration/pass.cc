@@ -7,6 +7,7 @@
 #include "lifecycle/dispatch/left_behind.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/retire.h"
+#include "lifecycle/dispatch/stall.h"
 
 namespace lifecycle::migration {
 namespace {
@@ -30,6 +31,7 @@ absl::Status Pass::WriteStatus(absl::FunctionRef<void(api::PtahMigrationStatus&)
                                api::Site site) {
   api::PtahMigration next = dispatch::StatusAlone(*resource_);
   edit(*next.mutable_status());
+  dispatch::EndStallOnProgress(status(), *next.mutable_status());
   ReportDroppedJob(next.status());
   ASSIGN_OR_RETURN(resource_,
                    client().Patch(resource_, std::move(next), api::Subresource::kStatus, site));
@@ -97,6 +99,12 @@ int64_t Pass::ApplyWindowMs() const {
 
 void Pass::Event(bool warning, absl::string_view reason, absl::string_view message) {
   client().Event(key(), warning, reason, message);
+}
+
+api::PassResult Pass::End(api::PassResult ended) const {
+  const bool is_idle = !has_claim() && !status().has_pending_lock_release() &&
+                       metadata().deletion_timestamp_ms() == 0;
+  return dispatch::EndPass(std::move(ended), resource_, is_idle, context_);
 }
 
 absl::Status Pass::WriteClaim(dispatch::ClaimEdit edit, api::Site site) {

@@ -19,6 +19,7 @@
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/reconcile.h"
 #include "lifecycle/dispatch/claim_holder.h"
 #include "lifecycle/dispatch/context.h"
 
@@ -72,6 +73,9 @@ class Pass final : public dispatch::ClaimHolder {
 
   // Emits a Warning or Normal Event for the migration. Failures are ignored.
   void Event(bool warning, absl::string_view reason, absl::string_view message);
+
+  // Reports how the pass has ended, in the status and in an Event (show-a-stall, report-a-refusal).
+  api::PassResult End(api::PassResult ended) const;
 
   // ClaimHolder.
   rules::Family family() const override { return rules::Family::kMigration; }

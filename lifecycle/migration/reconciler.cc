@@ -7,7 +7,6 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
-#include "lifecycle/dispatch/refusal.h"
 #include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/migration/acknowledgment.h"
 #include "lifecycle/migration/active.h"
@@ -102,7 +101,7 @@ PassResult Reconcile(const dispatch::Context& context, const api::Input& input) 
   }
   Pass pass(context, *std::move(resource));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.claim().id(), context.memory);
-  return dispatch::ReportRefusal(InOrder(pass), pass.key(), context.client);
+  return pass.End(InOrder(pass));
 }
 
 }  // namespace lifecycle::migration

@@ -1,8 +1,12 @@
 #include "lifecycle/migration/status.h"
 
+#include <algorithm>
+#include <string>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/unconfirmed_apply.h"
@@ -53,6 +57,45 @@ void ClearBlocked(const Moment& moment, api::PtahMigrationStatus& status) {
   SetCondition(api::condition::kBlocked, false, kNotBlocked, "", moment, status);
 }
 
+std::string AdviceOnUnresolvedRun(absl::string_view what, const api::PtahMigrationStatus& status) {
+  return absl::StrCat(what,
+                      "; once the executor has stopped, take the database lock, check the "
+                      "data, and complete or undo the run's changes. The "
+                      "next history reading settles the run if every file is recorded; "
+                      "otherwise create a PtahMigrationRunAcknowledgment for ",
+                      status.unresolved_run().operation_id());
+}
+
+// Returns an empty string unless Blocked is True.
+absl::string_view WhyBlocked(const api::PtahMigrationStatus& status) {
+  if (!dispatch::IsTrue(status.conditions(), api::condition::kBlocked)) return "";
+  return std::ranges::find(status.conditions(), api::condition::kBlocked, &api::Condition::type)
+      ->reason();
+}
+
+// Returns the type of the reading whose finding Blocked shows, or an empty string.
+absl::string_view ReadingThatBlocks(const api::PtahMigrationStatus& status) {
+  const absl::string_view reason = WhyBlocked(status);
+  if (reason == api::error_code::kVerificationRefused) return api::operation::kVerify;
+  const bool is_of_history =
+      reason == api::reason::kHistoryDirty || reason == api::reason::kHistoryModified ||
+      reason == api::reason::kHistoryOutOfOrder || reason == api::reason::kHistoryAhead;
+  return is_of_history ? api::operation::kHistory : "";
+}
+
+void BlockOnlyIfUnresolved(const Moment& moment, api::PtahMigrationStatus& status) {
+  if (!status.has_unresolved_run()) return ClearBlocked(moment, status);
+  if (WhyBlocked(status) == api::reason::kApplyOutcomeUnknown) return;
+  SetCondition(api::condition::kBlocked, true, api::reason::kApplyOutcomeUnknown,
+               AdviceOnUnresolvedRun("a run is still unresolved", status), moment, status);
+}
+
+// Follows a change to another phase than Blocked. A refresh removes no obstacle, so an alert on
+// Blocked must not clear (block-while-unresolved, classify-the-history).
+void UpdateBlocked(const Moment& moment, api::PtahMigrationStatus& status) {
+  if (ReadingThatBlocks(status).empty()) BlockOnlyIfUnresolved(moment, status);
+}
+
 }  // namespace
 
 void SetCondition(absl::string_view type, bool value, absl::string_view reason,
@@ -79,7 +122,7 @@ void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationSta
   SetWorking(true, moment, status);
   SetApprovalRequired(false, moment, status);
   ClearReadyUnlessRoutine(phase, moment, status);
-  ClearBlocked(moment, status);
+  UpdateBlocked(moment, status);
 }
 
 void ShowPodTrouble(const dispatch::PodTrouble& trouble, const Moment& moment,
@@ -100,7 +143,7 @@ void ShowPhase(const char* phase, const Moment& moment, api::PtahMigrationStatus
   SetWorking(false, moment, status);
   SetApprovalRequired(false, moment, status);
   ClearReadyUnlessRoutine(phase, moment, status);
-  ClearBlocked(moment, status);
+  UpdateBlocked(moment, status);
 }
 
 void ShowBlocked(absl::string_view reason, absl::string_view message, const Moment& moment,
@@ -114,14 +157,13 @@ void ShowBlocked(absl::string_view reason, absl::string_view message, const Mome
 
 void ShowUnresolved(absl::string_view what, const Moment& moment,
                     api::PtahMigrationStatus& status) {
-  ShowBlocked(api::reason::kApplyOutcomeUnknown,
-              absl::StrCat(what,
-                           "; once the executor has stopped, take the database lock, check the "
-                           "data, and complete or undo the run's changes. The "
-                           "next history reading settles the run if every file is recorded; "
-                           "otherwise create a PtahMigrationRunAcknowledgment for ",
-                           status.unresolved_run().operation_id()),
-              moment, status);
+  ShowBlocked(api::reason::kApplyOutcomeUnknown, AdviceOnUnresolvedRun(what, status), moment,
+              status);
+}
+
+void EndFindingOf(absl::string_view reading, const Moment& moment,
+                  api::PtahMigrationStatus& status) {
+  if (ReadingThatBlocks(status) == reading) BlockOnlyIfUnresolved(moment, status);
 }
 
 void ShowDelayedDeletion(const Moment& moment, api::PtahMigrationStatus& status) {
@@ -149,7 +191,7 @@ void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& mo
   SetWorking(false, moment, status);
   SetApprovalRequired(false, moment, status);
   SetCondition(api::condition::kReady, false, kOperationFailed, message, moment, status);
-  ClearBlocked(moment, status);
+  UpdateBlocked(moment, status);
 }
 
 void ShowFailedRun(int64_t retry_at_ms, const Moment& moment, api::PtahMigrationStatus& status) {
@@ -171,7 +213,7 @@ void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationSt
       dispatch::WouldRepeatApply(status) ? api::reason::kApplyHadNoEffect : kPlanPublished;
   SetCondition(api::condition::kReady, false, reason, dispatch::WarningAboutPlan(status), moment,
                status);
-  ClearBlocked(moment, status);
+  UpdateBlocked(moment, status);
 }
 
 void ShowWithheldPlan(absl::string_view policy, const Moment& moment,

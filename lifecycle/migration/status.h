@@ -42,11 +42,15 @@ void ShowLingeringPod(absl::string_view message, const Moment& moment,
                       api::PtahMigrationStatus& status);
 // Sets `phase` and Progressing=False, for a migration without a claim.
 void ShowPhase(const char* phase, const Moment& moment, api::PtahMigrationStatus& status);
-// Sets phase Blocked and the Blocked condition.
+// Sets phase Blocked and the Blocked condition. In later phases, the condition stays True while a
+// run is unresolved, and until EndFindingOf if a Verify or a History has found the obstacle.
 void ShowBlocked(absl::string_view reason, absl::string_view message, const Moment& moment,
                  api::PtahMigrationStatus& status);
 // Sets Blocked for status.unresolvedRun. The message is `what` followed by recovery instructions.
 void ShowUnresolved(absl::string_view what, const Moment& moment, api::PtahMigrationStatus& status);
+// Records that the `reading`, Verify or History, has found no obstacle.
+void EndFindingOf(absl::string_view reading, const Moment& moment,
+                  api::PtahMigrationStatus& status);
 // Sets phase Suspended. The Ready message mentions any unresolved run.
 void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets phase Failed and the next reconciliation time, `retry_at_ms`.

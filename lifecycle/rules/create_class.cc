@@ -69,8 +69,9 @@ CreateClass ClassifyCreate(const absl::Status& status) {
 }
 
 bool WasRefused(const absl::Status& response) {
-  return ClassifyCreate(response) == CreateClass::kRefusedBeforeStoring &&
-         api::ApiErrorOf(response)->code != 404;
+  if (ClassifyCreate(response) != CreateClass::kRefusedBeforeStoring) return false;
+  const api::ApiError error = *api::ApiErrorOf(response);
+  return error.code != 404 || WebhookDenied({error.code, error.reason, error.message});
 }
 
 bool MayBePersistent(const absl::Status& response) {

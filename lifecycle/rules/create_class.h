@@ -36,7 +36,8 @@ CreateClass ClassifyCreate(const CreateResponse& response);
 // is kAmbiguous.
 CreateClass ClassifyCreate(const absl::Status& status);
 
-// Returns true if a write of any kind was refused before storage, other than with a 404.
+// Returns true if a write of any kind was refused before storage. A 404 counts only if it is a
+// webhook's denial.
 bool WasRefused(const absl::Status& response);
 
 // Returns true if such a refusal is a decision, as by RBAC, which a retry will meet again. The

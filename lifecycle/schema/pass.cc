@@ -12,6 +12,7 @@
 #include "lifecycle/dispatch/left_behind.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/retire.h"
+#include "lifecycle/dispatch/stall.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -60,6 +61,7 @@ int64_t Pass::WindowMs() const {
 absl::Status Pass::Store(api::PtahSchema next, api::Subresource subresource, api::Site site) {
   if (subresource == api::Subresource::kStatus) {
     ClearOutdatedConditions(*next.mutable_status());
+    dispatch::EndStallOnProgress(status(), *next.mutable_status());
     ReportDroppedJob(next.status());
   }
   ASSIGN_OR_RETURN(schema_, client().Patch(schema_, std::move(next), subresource, site));
@@ -235,11 +237,16 @@ absl::Status Pass::RemoveFinalizer() {
 }
 
 absl::Status Pass::Reread() {
-  ASSIGN_OR_RETURN(api::Stored<api::PtahSchema> read,
+  ASSIGN_OR_RETURN(schema_,
                    client().Get<api::PtahSchema>(metadata().namespace_(), metadata().name()));
-  RETURN_IF_ERROR(dispatch::FencePass(*read, context_));
-  schema_ = std::move(read);
-  return absl::OkStatus();
+  return dispatch::FencePass(*schema_, context_);
+}
+
+PassResult Pass::End(PassResult ended) const {
+  const bool is_idle = claim() == nullptr && proof() == nullptr &&
+                       !status().has_pending_lock_release() &&
+                       metadata().deletion_timestamp_ms() == 0;
+  return dispatch::EndPass(std::move(ended), schema_, is_idle, context_);
 }
 
 }  // namespace lifecycle::schema

@@ -131,6 +131,9 @@ class Pass {
   // newer manager has written it (refuse-newer-state).
   absl::Status Reread();
 
+  // Reports how the pass has ended, in the status and in an Event (show-a-stall, report-a-refusal).
+  PassResult End(PassResult ended) const;
+
  private:
   absl::Status Store(api::PtahSchema next, api::Subresource subresource, api::Site site);
   // Sets conditions to False if they contradict the rest of `next`.

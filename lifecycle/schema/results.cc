@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
+#include "lifecycle/dispatch/refusal.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/decide.h"
 #include "lifecycle/schema/discard.h"
@@ -70,6 +71,8 @@ PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& fra
   }
   const bool refused = frame.has_error();
   if (refused) pass.client().Journal("record-a-refused-artifact");
+  // The artifact may be signed again, and then give the same plan.
+  RETURN_IF_ERROR(refused ? SweepOtherApprovals(pass, "") : absl::OkStatus());
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     api::SourceRecord& source = *next.mutable_source();
     source.set_verification_policy_uid(claimed.uid);
@@ -165,7 +168,11 @@ PassResult AcceptReading(Pass& pass, StoredJob& job, const api::FramePayload& fr
   if (type == api::operation::kResolve) return AcceptResolve(pass, job, frame);
   if (type == api::operation::kVerify) return AcceptVerify(pass, job, frame);
   if (type == api::operation::kObserve) return AcceptObserve(pass, job, frame);
-  return AcceptPlan(pass, job, frame);
+  const PassResult ended = AcceptPlan(pass, job, frame);
+  // A retry of the write would keep the realm for as long as the refusal lasts.
+  const std::optional<std::string> refusal =
+      dispatch::ReportRefusedPlan(ended.status, pass.key(), pass.client());
+  return refusal ? ResolveSourceAgain(pass, job, *refusal) : ended;
 }
 
 api::TargetRecord TargetRecordOf(const Pass& pass, const api::FramePayload& frame, int64_t now_ms) {

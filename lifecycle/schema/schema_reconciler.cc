@@ -159,7 +159,7 @@ PassResult Reconcile(const dispatch::Context& context, const api::Input& input) 
   Pass pass(context, *std::move(schema));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.status().active_operation().id(),
                               context.memory);
-  return dispatch::ReportRefusal(RunPass(pass), pass.key(), context.client);
+  return pass.End(RunPass(pass));
 }
 
 }  // namespace lifecycle::schema

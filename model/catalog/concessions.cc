@@ -83,6 +83,13 @@ const KnownWindowInfo& InfoOf(KnownWindow window) {
        .scenarios = {"migration-short-of-time", "schema-short-of-time"},
        .harm = kKilled,
        .is_hole = true},
+      {.name = "unrecorded-epoch-orphans-the-lease",
+       .text =
+           "A claim that is dropped after it has taken the Lease, but before it has recorded the "
+           "epoch, releases nothing.",
+       .scenarios = {"schema-edited"},
+       .harm = "Every other change to the database waits until the Lease expires.",
+       .is_hole = true},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -96,7 +103,8 @@ const Concessions& ConcessionsOf(absl::string_view design) {
   static const auto& by_design = *new std::map<absl::string_view, Concessions>([] {
     const Concessions newer = {
         .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,
-                    kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod, kLateStart},
+                    kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod, kLateStart,
+                    kUnrecordedEpoch},
         .keeps_run_across_rotation = false,
         .ends_proof_without_artifact = false,
         .refreshes_snapshot = false,

@@ -31,8 +31,10 @@ enum class KnownWindow : uint8_t {
   kUnresolvedRunDeleted,
   kStatementOutlivesItsPod,
   kLateStart,
+  kUnrecordedEpoch,
 };
-inline constexpr uint32_t kKnownWindowCount = static_cast<uint32_t>(KnownWindow::kLateStart) + 1;
+inline constexpr uint32_t kKnownWindowCount =
+    static_cast<uint32_t>(KnownWindow::kUnrecordedEpoch) + 1;
 
 struct KnownWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.

@@ -55,6 +55,14 @@ constexpr Named kPassesRules[] = {
                    "`ReconcileFailed` with the error.",
      .notes = "Examples are a Lease without a duration, a claim of an unknown type, and a field "
               "that an outdated CRD drops. Each retry fails in the same way until a user acts."},
+    {.name = "show-a-stall",
+     .definition = "If a pass fails on a rejected request or on what it read, set the condition "
+                   "`Stalled` with the error.",
+     .notes = "The next change to the status removes the condition, and so does a pass that "
+              "succeeds and leaves no work. It is not written if the status is what the server "
+              "rejects or prunes, or if a newer manager has written the resource or its claim, "
+              "whose fields a write could prune. A rejected Job has the reason `JobRejected` "
+              "instead."},
     {.name = "meet-six-obligations",
      .definition = "Every Apply has six obligations: authorize the work, persist the claim, mark "
                    "the dispatch, account for the outcome, resolve uncertainty through evidence, "
@@ -635,7 +643,8 @@ constexpr Named kOutcomesRules[] = {
      .definition = "If the verification policy rejects the artifact, record that result and block "
                    "the resource until its next refresh.",
      .notes = "A retry would give the same result. `ArtifactVerified` becomes False with the "
-              "reason `VerificationRefused`. The approvals of the resource's plan become stale."},
+              "reason `VerificationRefused`. All unspent approvals of the resource become stale "
+              "first, because a new signature can bring the same plan back."},
     {.name = "record-a-protected-table",
      .migration = false,
      .part_of = "check-a-reading",
@@ -649,6 +658,13 @@ constexpr Named kOutcomesRules[] = {
      .notes = "The usual cause is an equal plan that is being deleted, and that another party's "
               "finalizer holds. The Lease is released meanwhile. A proof is settled without a "
               "plan, and the next Plan reports the name."},
+    {.name = "report-a-refused-plan",
+     .part_of = "record-a-reading",
+     .definition =
+         "If the API server rejects a write that publishes a plan, show `Failed` with its "
+         "message and restart with a Resolve after `execution.failureRetryInterval`.",
+     .notes = "The usual cause is a quota. A schema releases its Lease meanwhile, and settles a "
+              "proof without a plan."},
     {.name = "resolve-the-source-again",
      .part_of = "check-a-reading",
      .definition =
@@ -909,7 +925,9 @@ constexpr Named kHistoryRules[] = {
      .definition =
          "Derive the migration's phase from its history. The first matching condition applies.",
      .notes = "The conditions are its sub-rules, in order. Without one, the migration is `InSync` "
-              "or, if files are pending, `Planning`. Only `InSync` settles an unresolved run."},
+              "or, if files are pending, `Planning`. Only `InSync` settles an unresolved run. "
+              "The condition `Blocked` keeps a finding through each refresh, until a History no "
+              "longer has it."},
     {.name = "block-a-half-done-history",
      .schema = false,
      .part_of = "classify-the-history",
@@ -977,10 +995,12 @@ constexpr Named kUnresolvedRules[] = {
      .schema = false,
      .definition = "Claim no Apply while a migration has an unresolved run. Continue the readings, "
                    "which may settle it.",
-     .notes = "Otherwise the pending files would be planned and run again (unresolved-run-blocks). "
-              "Normally there is no plan to claim, but a record can be restored while a claim "
-              "exists. An undispatched Apply is then dropped and releases its realm, and the "
-              "migration is `Blocked` until the next refresh."},
+     .notes =
+         "Otherwise the pending files would be planned and run again (unresolved-run-blocks). "
+         "Normally there is no plan to claim, but a record can be restored while a claim "
+         "exists. An undispatched Apply is then dropped and releases its realm, and the "
+         "migration is `Blocked` until the next refresh. The condition `Blocked` stays True in "
+         "every phase until the run is settled."},
     {.name = "copy-the-unresolved-record",
      .schema = false,
      .part_of = "write-the-unresolved-record",
@@ -1088,7 +1108,11 @@ constexpr Named kReleaseRules[] = {
      .exempt = "needs an incomplete Lease binding, which no pass writes"},
     {.name = "release-the-realm",
      .definition = "Clear the Lease's holder, then remove the pending release from status. Do this "
-                   "immediately after staging, or else at the start of the next pass."},
+                   "immediately after staging, or else at the start of the next pass.",
+     .notes =
+         "A retired operation frees its Lease under any epoch, because a pass can stop between "
+         "taking the Lease and recording the epoch. A Plan that is retried keeps its ID, so it "
+         "frees only the epoch that the release names."},
     {.name = "fence-the-lease",
      .definition = "A release that finds the Lease free or missing writes a new epoch to it.",
      .notes =
@@ -1100,8 +1124,11 @@ constexpr Named kReleaseRules[] = {
     {.name = "report-a-lease-left-to-expire",
      .definition = "Before the last record of a Lease is removed without a release, emit the "
                    "Warning Event `LeaseLeftToExpire`.",
-     .notes = "This happens if a migration's run may still write, and if a claim is dropped before "
-              "it has recorded the epoch of the Lease that it took."},
+     .notes = "This happens if a migration's run may still write, and if a claim has an unknown "
+              "type.",
+     .exempt =
+         "a goal of migration-unknown-job-stays; a schema needs an unknown claim with a Lease "
+         "epoch, which its what-if script tests"},
     {.name = "report-a-job-left-behind",
      .definition = "Before status stops naming a Job that may exist and got no cleanup TTL, emit "
                    "the Warning Event `JobLeftBehind`.",

@@ -8,7 +8,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
@@ -107,22 +106,6 @@ bool ArtifactChanged(const sim::World& world, const api::ArtifactSpec& asked, co
   return !world.truth.registry->HasHad(asked.oci_ref(), plan.artifact_digest());
 }
 
-base::Hash128 DesiredSpecIn(sim::Handle resource) {
-  const ResourceView view = ViewOf(resource);
-  return view.schema != nullptr ? sim::DesiredSpecOf(view.schema->spec())
-                                : sim::DesiredSpecOf(view.migration->spec());
-}
-
-// Whether the spec has changed since the plan was recorded in status. False for the write that
-// records it, which the ground truth does not include yet.
-bool IsForAnotherSpec(const sim::World& world, const ResourceView& view, const std::string& plan) {
-  const std::vector<sim::PlannedSpec>& planned = world.truth.planned;
-  return std::any_of(planned.begin(), planned.end(), [&](const sim::PlannedSpec& one) {
-    return one.resource_uid == view.meta->uid() && one.plan_uid == plan &&
-           one.desired_spec != view.object->memo->Call<DesiredSpecIn>(view.object);
-  });
-}
-
 std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
   const api::PtahSchema& schema = *view.schema;
   const std::string& space = schema.metadata().namespace_();
@@ -146,9 +129,9 @@ std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
       !IsOfItsDatabase(view.claim, plan)) {
     return "its target database changed";
   }
-  if (IsForAnotherSpec(world, view, status.plan().uid())) return "its spec changed";
-  return PolicyMoved(world, space, schema.spec().desired().verification_policy_from(),
-                     plan.verification_policy_uid(), plan.verification_policy_digest());
+  if (guarantees::IsForAnotherSpec(world, view, status.plan().uid())) return "its spec changed";
+  return guarantees::PolicyMoved(world, space, schema.spec().desired().verification_policy_from(),
+                                 plan.verification_policy_uid(), plan.verification_policy_digest());
 }
 
 std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view) {
@@ -175,26 +158,13 @@ std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view
       !IsOfItsDatabase(view.claim, plan)) {
     return "its target database changed";
   }
-  if (IsForAnotherSpec(world, view, named.uid())) return "its spec changed";
-  return PolicyMoved(world, space, migration.spec().artifact().verification_policy_from(),
-                     plan.verification_policy_uid(), plan.verification_policy_digest());
+  if (guarantees::IsForAnotherSpec(world, view, named.uid())) return "its spec changed";
+  return guarantees::PolicyMoved(world, space,
+                                 migration.spec().artifact().verification_policy_from(),
+                                 plan.verification_policy_uid(), plan.verification_policy_digest());
 }
 
 }  // namespace
-
-std::string PolicyMoved(const sim::World& world, const std::string& space,
-                        const api::ConfigMapKeySelector& selector, const std::string& uid,
-                        const std::string& digest) {
-  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
-  if (policy == nullptr) return "its policy is gone";
-  if (policy->metadata().uid() != uid) return "its verification policy was replaced";
-  const auto text = policy->data().find(selector.key());
-  const auto bytes = policy->binary_data().find(selector.key());
-  const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
-                                                  : bytes != policy->binary_data().end() &&
-                                                        api::DigestOf(bytes->second) == digest;
-  return equal ? "" : "its verification policy changed";
-}
 
 bool HasAllChunks(const sim::World& world, const ResourceView& view) {
   if (view.schema == nullptr) return true;

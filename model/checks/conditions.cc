@@ -11,6 +11,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "model/checks/queries.h"
+#include "model/guarantees/obstacles.h"
 
 namespace model {
 namespace {
@@ -40,6 +41,17 @@ bool FailedLast(const ResourceView& view, std::initializer_list<const char*> typ
          IsOneOf(view.claim->type(), types);
 }
 
+// Whether a migration's obstacle outlasts the write. A finding does until a reading of the same
+// type has passed.
+bool HasAnObstacle(const ResourceView& before, const ResourceView& after) {
+  if (*after.phase == api::phase::kBlocked || after.unresolved != nullptr) return true;
+  const absl::string_view reading = guarantees::ReadingThatBlocks(after);
+  const bool has_passed =
+      before.claim != nullptr && before.claim->type() == reading && after.claim == nullptr &&
+      IsOneOf(*after.phase, {api::phase::kReading, api::phase::kPlanning, api::phase::kInSync});
+  return !reading.empty() && !has_passed;
+}
+
 // Returns the type of a True condition that the rest of the status contradicts, or null.
 const char* FalseCondition(const ResourceView& before, const ResourceView& after) {
   const auto& conditions = ConditionsOf(after);
@@ -56,7 +68,7 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
       {api::condition::kReady, !open && IsRoutine(after)},
       {api::condition::kInSync, !open && !refused_plan},
       {api::condition::kApprovalRequired, *after.phase == api::phase::kAwaitingApproval},
-      {api::condition::kBlocked, *after.phase == api::phase::kBlocked},
+      {api::condition::kBlocked, HasAnObstacle(before, after)},
       {api::condition::kSuspended, *after.phase == api::phase::kSuspended},
       {api::condition::kApplying, claimed && IsApply(*after.claim)},
       {api::condition::kProgressing, claimed},
@@ -144,6 +156,27 @@ void TrueConditionsAreAccurate(const CheckContext& context, Findings& findings) 
   });
 }
 
+// Any other change to the status shows that the failing step has been passed or given up.
+void StallEndsWithProgress(const CheckContext& context, Findings& findings) {
+  if (!IsTrue(ConditionsOf(context.before), api::condition::kStalled)) return;
+  if (context.write.request.subresource != api::Subresource::kStatus) return;
+  const bool has_moved_on =
+      context.write.writes != Write::kWaitingShown || *context.before.phase != *context.after.phase;
+  const bool is_stalled = IsTrue(ConditionsOf(context.after), api::condition::kStalled);
+  findings.Expect(!has_moved_on || !is_stalled, [&] {
+    return absl::StrCat(context.Name(), ": Stalled is still True after its next step");
+  });
+}
+
+void IdleResourceIsNotStalled(const PassContext& context, Findings& findings) {
+  const ResourceView& now = context.now;
+  if (now.key == nullptr || !context.result.status.ok() || context.IsDisturbed()) return;
+  if (now.claim != nullptr || now.proof != nullptr || IsOwed(now) || IsDeleting(now)) return;
+  findings.Expect(!IsTrue(ConditionsOf(now), api::condition::kStalled), [&] {
+    return absl::StrCat(context.Name(), ": Stalled is still True after a pass that succeeded");
+  });
+}
+
 void AwaitedLeaseIsNamed(const PassContext& context, Findings& findings) {
   // A resumed pass may have lost a race for the Lease, after which it must store nothing.
   const api::Lease* awaited = context.trace.resumed ? nullptr : AwaitedLease(context);
@@ -173,11 +206,14 @@ std::vector<PropertyInfo> ConditionInvariants() {
        .level = Level::kInvariant,
        .risk = Risk::kMisreported,
        .definition = "No True condition contradicts the rest of the status.",
-       .check = "At each status write, conditions are compared with the phase, claim, plan and "
-                "records. `ArtifactResolved` and `DatabaseReachable` are not True after the "
-                "corresponding reading fails. A condition that is added or changed has the "
-                "current generation as its `observedGeneration`.",
-       .at_change = {ChangedConditionsAreCurrent, TrueConditionsAreAccurate}},
+       .check =
+           "At each status write, conditions are compared with the phase, claim, plan and "
+           "records. `ArtifactResolved` and `DatabaseReachable` are not True after the "
+           "corresponding reading fails. A condition that is added or changed has the "
+           "current generation as its `observedGeneration`. `Stalled` ends with the next step, "
+           "or with a pass that succeeds and leaves no work.",
+       .at_change = {ChangedConditionsAreCurrent, TrueConditionsAreAccurate, StallEndsWithProgress},
+       .after_pass = {IdleResourceIsNotStalled}},
       {.name = "waiting-says-why",
        .level = Level::kInvariant,
        .risk = Risk::kStuck,

@@ -121,7 +121,7 @@ bool RebuiltAsAnother(const CheckContext& context) {
   }
   // The verification policy is an input of a migration's Verify.
   if (view.migration != nullptr && view.claim->type() == api::operation::kVerify) {
-    const std::string moved = PolicyMoved(
+    const std::string moved = guarantees::PolicyMoved(
         context.world, view.key->namespace_,
         view.migration->spec().artifact().verification_policy_from(),
         view.claim->verification_policy_uid(), view.claim->verification_policy_digest());

@@ -165,9 +165,9 @@ void FailedSchemaWaitsAfterItsProof(const CheckContext& context, Findings& findi
   const bool has_same_inputs =
       proof.apply_generation() == context.before.meta->generation() &&
       plan.execution_binding_id() == BindingOf(context.before).epoch() &&
-      PolicyMoved(context.world, context.trace.resource.namespace_,
-                  context.before.schema->spec().desired().verification_policy_from(),
-                  plan.verification_policy_uid(), plan.verification_policy_digest())
+      guarantees::PolicyMoved(context.world, context.trace.resource.namespace_,
+                              context.before.schema->spec().desired().verification_policy_from(),
+                              plan.verification_policy_uid(), plan.verification_policy_digest())
           .empty();
   if (has_same_inputs) ExpectWait(context, FailureOfApply(context.before), findings);
 }

@@ -88,15 +88,8 @@ void NewHolderHasNewEpoch(const CheckContext& context, Findings& findings) {
 void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kLeaseReleased)) return;
   const api::Lease& lease = context.write.before->As<api::Lease>();
-  const std::string epoch = EpochOf(lease);
-  bool owed = false;
+  const bool owed = IsNamedByARelease(context.world, lease);
   const OperationTruth* holder = HolderOf(context.world, lease);
-  for (const sim::Entry& entry : context.world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.release == nullptr) continue;
-    owed |= view.release->lease_epoch() == epoch &&
-            (holder == nullptr || view.release->operation_id() == holder->id);
-  }
   const bool can_run = holder != nullptr && sim::CanRun(context.world, *holder);
   const Clause clause{can_run ? "" : "staged", context.write, holder};
   findings.Expect(clause, owed && !can_run, [&] {
@@ -336,6 +329,11 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
   });
 }
 
+bool ShowsAStall(const SentWrite& write) {
+  return write.writes == Write::kWaitingShown &&
+         IsTrue(ConditionsOf(ViewOf(write.after)), api::condition::kStalled);
+}
+
 // A pass stores nothing between a failed attempt to hold a Lease and a successful one.
 void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
   bool unconfirmed = false;
@@ -349,7 +347,7 @@ void LeaseIsConfirmed(const PassRecord& record, Findings& findings) {
       unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone &&
                     write.fault != WriteFault::kRefused;
       if (unconfirmed) findings.At(write.position).Premise();
-    } else if (unconfirmed && write.stored) {
+    } else if (unconfirmed && write.stored && !ShowsAStall(write)) {
       findings.At(write.position).Violate([&] {
         return absl::StrCat(api::ShortName(write.trace.resource), ": wrote ",
                             api::ShortName(request.key),
@@ -433,6 +431,17 @@ bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t no
   return is_unchanged && watched_ms >= lease.spec().lease_duration_seconds() * 1000;
 }
 
+bool IsNamedByARelease(const sim::World& world, const api::Lease& lease) {
+  return std::ranges::any_of(world.objects, [&](const sim::Entry& entry) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.release == nullptr) return false;
+    const std::string& id = view.release->operation_id();
+    const bool is_retried = view.claim != nullptr && view.claim->id() == id;
+    return lease.spec().holder_identity() == api::HolderIdentity(view.meta->uid(), id) &&
+           (!is_retried || view.release->lease_epoch() == EpochOf(lease));
+  });
+}
+
 bool NeverExpires(const api::Lease& lease) {
   const bool has_time = lease.spec().renew_time_ms() != 0 || lease.spec().acquire_time_ms() != 0;
   return !has_time || lease.spec().lease_duration_seconds() <= 0;
@@ -514,7 +523,8 @@ std::vector<PropertyInfo> LeaseInvariants() {
        .risk = Risk::kTwoAtOnce,
        .definition = "A Lease is released only when a stored record requires it and its holder "
                      "can no longer write.",
-       .check = "At each release, a `pendingLockRelease` names the operation and epoch.",
+       .check = "At each release, a `pendingLockRelease` names the operation. If that is to be "
+                "retried, it names the epoch too.",
        .at_write = {ReleaseOnlyWhenOwed}},
       {.name = "no-owed-release-forgotten",
        .level = Level::kInvariant,

@@ -25,11 +25,6 @@ std::string PlanMoved(const sim::World& world, const ResourceView& resource);
 
 // Whether every chunk of a schema's plan is stored. Always true for a migration.
 bool HasAllChunks(const sim::World& world, const ResourceView& view);
-// Returns why the verification policy is no longer the one with this UID and digest, or an empty
-// string.
-std::string PolicyMoved(const sim::World& world, const std::string& space,
-                        const lifecycle::api::ConfigMapKeySelector& selector,
-                        const std::string& uid, const std::string& digest);
 // Whether the plan can be projected: no foreign ConfigMap has the name of one of its chunks
 // (give-up-an-occupied-projection).
 bool CanBeProjected(const sim::World& world, const ResourceView& resource);
@@ -53,6 +48,9 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 // Leases (lease.cc).
 // Whether `lease` lacks the duration or the time from which a claimant could tell its expiry.
 bool NeverExpires(const lifecycle::api::Lease& lease);
+// Whether a pending release names the holder of `lease`, and its epoch if that holder still has a
+// claim.
+bool IsNamedByARelease(const sim::World& world, const lifecycle::api::Lease& lease);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
 // Whether another operation was the last to change the database that a schema's `apply` opened, so

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
@@ -480,19 +481,29 @@ TEST_F(VerdictTest, AReleaseIsStagedWhenNothingCanRunAndNoProofIsLeft) {
 }
 
 TEST_F(VerdictTest, ReleaseRequiresAMatchingRecord) {
-  const api::Lease held = Held("op's holder");
+  constexpr char kNotOwed[] = "release of op, but no pendingLockRelease matches this holder";
+  const std::string holder = api::HolderIdentity("the-schema-uid", "op");
+  world_.truth.operations.Edit("op").holder = holder;
+  const api::Lease held = Held(holder);
   const api::Lease released = Held("");
-  EXPECT_EQ(ChangeLease(held, released),
-            "release of op, but no pendingLockRelease matches this holder");
+  EXPECT_EQ(ChangeLease(held, released), kNotOwed);
   api::PtahSchema owing;
-  owing.mutable_status()->mutable_pending_lock_release()->set_operation_id("op");
-  owing.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("an older one");
-  Put(owing, "a");
-  EXPECT_EQ(ChangeLease(held, released),
-            "release of op, but no pendingLockRelease matches this holder");
-  owing.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("epoch");
-  Put(owing, "a");
-  EXPECT_EQ(ChangeLease(held, released), "release of op");
+  owing.mutable_metadata()->set_uid("the-schema-uid");
+  api::PendingLockRelease& release = *owing.mutable_status()->mutable_pending_lock_release();
+  const auto verdict = [&] {
+    Put(owing, "a");
+    return ChangeLease(held, released);
+  };
+  release.set_operation_id("another");
+  release.set_lease_epoch("epoch");
+  EXPECT_EQ(verdict(), kNotOwed);
+  release.set_operation_id("op");
+  release.set_lease_epoch("an older one");
+  EXPECT_EQ(verdict(), "release of op");
+  owing.mutable_status()->mutable_active_operation()->set_id("op");
+  EXPECT_EQ(verdict(), kNotOwed) << "its next attempt may have taken the Lease";
+  release.set_lease_epoch("epoch");
+  EXPECT_EQ(verdict(), "release of op");
   LetRun("op");
   EXPECT_EQ(ChangeLease(held, released), "release of op, but the Lease holder can still run");
 }

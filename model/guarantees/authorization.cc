@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "model/passes/check_context.h"
 #include "sim/ptah/database.h"
@@ -71,13 +72,28 @@ bool HasApproval(const sim::World& world, const ResourceView& resource,
   return approval->spec().plan_ref().uid() == apply.plan_uid;
 }
 
+base::Hash128 DesiredSpecIn(sim::Handle resource) {
+  const ResourceView view = ViewOf(resource);
+  return view.schema != nullptr ? sim::DesiredSpecOf(view.schema->spec())
+                                : sim::DesiredSpecOf(view.migration->spec());
+}
+
+template <class Approval>
+bool IsVoid(const sim::World& world, const std::string& approval_uid) {
+  const sim::ApprovalTruth* truth = world.truth.approvals.Get(approval_uid);
+  const Approval* approval = WithUid<Approval>(world, approval_uid);
+  return (truth != nullptr && truth->precedes_a_refusal) ||
+         (approval != nullptr && IsTrue(approval->status().conditions(), api::condition::kStale));
+}
+
 template <class Plan, class Approval>
 Authorization GroundsOf(const sim::World& world, const ResourceView& resource,
                         const sim::OperationTruth& apply) {
   const Plan* plan = WithUid<Plan>(world, apply.plan_uid);
   const bool is_schema = resource.schema != nullptr;
-  const std::string& reference = is_schema ? resource.schema->spec().desired().oci_ref()
-                                           : resource.migration->spec().artifact().oci_ref();
+  const api::ArtifactSpec& artifact =
+      is_schema ? resource.schema->spec().desired() : resource.migration->spec().artifact();
+  const std::string& reference = artifact.oci_ref();
   const bool is_allowed = NotPermitted(world, resource, /*approved=*/true).empty();
   return {
       .policy_allows_plan = is_allowed,
@@ -93,7 +109,17 @@ Authorization GroundsOf(const sim::World& world, const ResourceView& resource,
           world.truth.registry->ContentOf(reference, plan->spec().artifact_digest())
                   .release.variant == sim::Variant::kFirstRewritten,
       .plan_exists = plan != nullptr && plan->metadata().deletion_timestamp_ms() == 0,
-      .artifact_is_verified = plan != nullptr && IsVerified(world, plan->spec())};
+      .artifact_is_verified = plan != nullptr && IsVerified(world, plan->spec()),
+      .approval_is_void = IsVoid<Approval>(world, apply.approval_uid),
+      .policy_has_changed =
+          plan != nullptr &&
+          !PolicyMoved(world, resource.key->namespace_, artifact.verification_policy_from(),
+                       plan->spec().verification_policy_uid(),
+                       plan->spec().verification_policy_digest())
+               .empty(),
+      .spec_has_changed = IsForAnotherSpec(world, resource, apply.plan_uid),
+      .binding_has_changed =
+          plan != nullptr && plan->spec().execution_binding_id() != BindingOf(resource).epoch()};
 }
 
 }  // namespace
@@ -160,6 +186,28 @@ bool IsVerified(const sim::World& world, const api::PtahSchemaPlanSpec& plan) {
 
 bool IsVerified(const sim::World& world, const api::PtahMigrationPlanSpec& plan) {
   return IsVerifiedFor(world, plan.migration_ref().uid(), plan);
+}
+
+std::string PolicyMoved(const sim::World& world, const std::string& space,
+                        const api::ConfigMapKeySelector& selector, const std::string& uid,
+                        const std::string& digest) {
+  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
+  if (policy == nullptr) return "its policy is gone";
+  if (policy->metadata().uid() != uid) return "its verification policy was replaced";
+  const auto text = policy->data().find(selector.key());
+  const auto bytes = policy->binary_data().find(selector.key());
+  const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
+                                                  : bytes != policy->binary_data().end() &&
+                                                        api::DigestOf(bytes->second) == digest;
+  return equal ? "" : "its verification policy changed";
+}
+
+bool IsForAnotherSpec(const sim::World& world, const ResourceView& view, const std::string& plan) {
+  const std::vector<sim::PlannedSpec>& planned = world.truth.planned;
+  return std::any_of(planned.begin(), planned.end(), [&](const sim::PlannedSpec& one) {
+    return one.resource_uid == view.meta->uid() && one.plan_uid == plan &&
+           one.desired_spec != view.object->memo->Call<DesiredSpecIn>(view.object);
+  });
 }
 
 bool IsSelfApproved(const sim::World& world, const api::PtahMigration& migration,

@@ -32,6 +32,16 @@ bool HasUnconfirmedSuccess(const ResourceView& resource);
 bool IsVerified(const sim::World& world, const lifecycle::api::PtahSchemaPlanSpec& plan);
 bool IsVerified(const sim::World& world, const lifecycle::api::PtahMigrationPlanSpec& plan);
 
+// Returns why the verification policy is no longer the one with this UID and digest, or an empty
+// string.
+std::string PolicyMoved(const sim::World& world, const std::string& space,
+                        const lifecycle::api::ConfigMapKeySelector& selector,
+                        const std::string& uid, const std::string& digest);
+
+// Whether the spec has changed since the plan was recorded in status. False for the write that
+// records it, which the ground truth does not include yet.
+bool IsForAnotherSpec(const sim::World& world, const ResourceView& view, const std::string& plan);
+
 // Whether a distinct approver is required and the approver is one of the migration's authors.
 bool IsSelfApproved(const sim::World& world, const lifecycle::api::PtahMigration& migration,
                     const lifecycle::api::PtahMigrationApproval& approval);

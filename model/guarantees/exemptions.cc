@@ -36,7 +36,9 @@ constexpr Cause kRunWarningRefused = {
     [](const Case& at) { return WarnedInVain(at, at.facts.id); }};
 constexpr Cause kLeaseWarningRefused = {
     "The pass warns of the Lease, but the terminating namespace refuses the Event.",
-    [](const Case& at) { return WarnedInVain(at, at.facts.lease); }};
+    [](const Case& at) {
+      return MustLetLeaseExpire(at.facts) && WarnedInVain(at, at.facts.lease);
+    }};
 constexpr Cause kJobWarningRefused = {
     "The pass warns of the Job, but the terminating namespace refuses the Event.",
     [](const Case& at) { return WarnedInVain(at, at.facts.dropped_job.name); }};
@@ -287,6 +289,15 @@ constexpr Cause kUnprotectedSinceRestore = {
 constexpr Cause kRetiredDuringPause = {
     "Its claim was retired while a pass was about to take the Lease.", TakesLeaseLate};
 
+constexpr Cause kReleaseMisses = {
+    "The write clears a pending release that names another epoch than its Lease has.",
+    [](const Case& at) {
+      if (!IsByOperator(at) || !at.facts.was.has_pending_release) return false;
+      const api::PendingLockRelease& release = *Before(at).release;
+      const api::Lease* lease = LeaseOf(at.step.before, release.coordination_digest());
+      return lease != nullptr && sim::EpochOf(*lease) != release.lease_epoch();
+    }};
+
 constexpr Cause kStartsUntilTheEnd = {
     "Its SQL may start until the end of its window.", [](const Case& at) {
       return at.truth.dispatch_not_after_ms == at.truth.execution_not_after_ms;
@@ -395,6 +406,7 @@ constexpr Exemption kExemptions[] = {
     {kLostStatusDeleted, "operator-stops-no-executor", "finalizer", kNoRecordLeft},
     {kLostStatusDeleted, "operator-stops-no-executor", "deletion", kUnprotectedSinceRestore},
     {kLeaseOfRetiredClaim, "nothing-is-left-in-silence", "lease", kRetiredDuringPause},
+    {kUnrecordedEpoch, "nothing-is-left-in-silence", "lease", kReleaseMisses},
     {kLateStart, "operator-stops-no-executor", "deadline", kStartsUntilTheEnd},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "finalizer", kRecordedAsUnknown},
     {kUnresolvedRunDeleted, "operator-stops-no-executor", "deletion", kLetGoEarly},

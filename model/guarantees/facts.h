@@ -43,6 +43,7 @@ struct Moment {
   bool has_outcome = false;          // A known outcome in status.lastRun, or status.resolvedRun.
   bool has_pending_release = false;  // status.pendingLockRelease.
   Outcome outcome = Outcome::kNoneOrUnknown;  // In status.lastRun or in the proof.
+  bool is_unblocked = false;                  // A migration's condition Blocked is not True.
 
   // Its resource.
   bool has_finalizer = false;  // That of the operator.
@@ -72,6 +73,12 @@ struct Authorization {
   bool changes_an_applied_file = false;     // The plan's artifact does.
   bool plan_exists = false;
   bool artifact_is_verified = false;  // By its latest verification under the plan's policy.
+
+  // What has happened since the plan was made or approved.
+  bool approval_is_void = false;    // It is stale, or a verification was refused after it.
+  bool policy_has_changed = false;  // The verification policy is gone, replaced or edited.
+  bool spec_has_changed = false;    // In a field that determines what the plan does.
+  bool binding_has_changed = false;
 };
 
 // What the executors of an Apply have done so far.
@@ -139,6 +146,10 @@ struct Operation {
   bool artifact_is_gone = false;  // No reading can complete the proof.
   bool later_run_is_kept = false;  // Another run takes the only place for an unresolved run.
 
+  // The step retires its claim, and the pass has had the means to see that its Job and Pods have
+  // ended.
+  bool has_visibly_ended = false;
+
   DroppedJob dropped_job = {};
   Announced announced = {};
 };
@@ -154,6 +165,24 @@ struct Admission {
   bool claims_an_apply = false;
   // As the manager's cache shows it, the realm is contested or does not admit the resource.
   bool realm_refuses_it = false;
+};
+
+// One pass of the operator over a resource, if no fault has struck it that a retry would not meet.
+struct Stop {
+  // The error of a pass that has failed, or the server's message for a rejected plan. Empty if
+  // there is none, and for a failure of a Job's create that usually passes, while its claim is new.
+  std::string obstacle = {};
+  bool can_write_status = false;
+  bool status_names_obstacle = false;  // After the pass.
+  bool plan_is_rejected = false;       // The plan, a chunk, or the update of an approval.
+  bool keeps_finished_plan = false;    // The claim of an ordinary Plan remains, with its Lease.
+};
+
+// A migration across one write of the operator.
+struct Block {
+  bool showed_a_finding = false;  // Blocked was True for what a Verify or a History had found.
+  bool is_blocked = false;
+  bool repeats_the_reading = false;  // The write takes the result of a reading of that type.
 };
 
 // A schema across one write of the operator.

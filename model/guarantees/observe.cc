@@ -97,6 +97,7 @@ void AddRecords(sim::Handle resource, const OperationTruth& operation, Moment& m
     moment.outcome = Outcome::kApplied;
   if (view.migration == nullptr) return;
   moment.outcome = RecordedOutcome(view.migration->status().last_run(), operation);
+  moment.is_unblocked = !IsTrue(ConditionsOf(view), api::condition::kBlocked);
   moment.has_outcome = HasOutcomeOf(view.migration->status(), operation);
   // Another finalizer may keep the resource, but no pass will settle or announce the run any more.
   const bool is_as_good_as_gone = moment.is_deleted && !moment.has_finalizer;
@@ -295,6 +296,17 @@ DroppedJob JobDroppedBy(const sim::World& world, const OperationTruth& operation
   return {};
 }
 
+// A pass that has resumed may have looked before the end.
+bool HasVisiblyEnded(const Transition& step, const OperationTruth& run,
+                     const api::ActiveOperation& claim) {
+  const PassTrace& trace = step.write->trace;
+  if (trace.read_failed || trace.resumed || claim.job_uid().empty()) return false;
+  if (sim::CanRun(step.before, run) || run.creates_in_flight != sim::Count::kNone) return false;
+  const std::string& space = run.resource.namespace_;
+  return EndIsSeen(step.before, space, claim.job_name(), claim.job_uid()) &&
+         IsTerminal(*step.before.Get<api::Job>(space, claim.job_name()));
+}
+
 // Returns the holder that the operator's write gives to a Lease, or null.
 const std::string* NewHolderIn(const Transition& step) {
   const SentWrite* write = step.write;
@@ -402,6 +414,8 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
     const bool loses_record = (facts.was.has_proof && !facts.is.has_proof) ||
                               (facts.was.is_unresolved && !facts.is.is_unresolved);
     if (loses_record && step.write != nullptr) AddEndOfRecord(step, was, is, facts);
+    if (facts.was.has_claim && facts.is.is_unresolved && step.write != nullptr)
+      facts.has_visibly_ended = HasVisiblyEnded(step, earlier, *was.claim);
     facts.is_credited = facts.was.has_proof && ChangesApplied(was, is);
     facts.is_misdescribed =
         facts.is_credited && !Describes(is.schema->status().applied(), step.before, operation);

@@ -35,6 +35,10 @@ bool GetsItsJob(const Operation& run) {
   return run.is.is_apply && !run.was.has_job && run.is.has_job;
 }
 
+bool IsCreatedByOperator(const Operation& run) {
+  return GetsItsJob(run) && run.actor == Actor::kOperator;
+}
+
 bool BeginsDispatch(const Operation& run) {
   return run.is.is_apply && !IsDispatched(run.was) && IsDispatched(run.is);
 }
@@ -65,6 +69,22 @@ Implication IsApproved(const Operation& run) {
 Implication HasAVerifiedPlan(const Operation& run) {
   return {.premise = GetsItsJob(run),
           .conclusion = run.authorization.plan_exists && run.authorization.artifact_is_verified};
+}
+
+// Admission sees each of these at the create, so none comes too late to stop the Apply.
+Implication ApprovalStillStands(const Operation& run) {
+  return {.premise = IsCreatedByOperator(run) && run.authorization.needs_approval,
+          .conclusion = !run.authorization.approval_is_void};
+}
+
+Implication VerificationStillStands(const Operation& run) {
+  return {.premise = IsCreatedByOperator(run), .conclusion = !run.authorization.policy_has_changed};
+}
+
+Implication PlanStillStands(const Operation& run) {
+  const Authorization& grounds = run.authorization;
+  return {.premise = IsCreatedByOperator(run),
+          .conclusion = !grounds.spec_has_changed && !grounds.binding_has_changed};
 }
 
 Implication RunsOnThePlannedDatabase(const Operation& run) {
@@ -123,8 +143,9 @@ bool HasOrphanedLease(const Moment& run) {
 }
 
 Implication LeavesNoLease(const Operation& run) {
-  return {.premise = run.is.holds_lease && !HasOrphanedLease(run.was),
-          .conclusion = !HasOrphanedLease(run.is) || run.announced.lease};
+  return {
+      .premise = run.is.holds_lease && !HasOrphanedLease(run.was),
+      .conclusion = !HasOrphanedLease(run.is) || (MustLetLeaseExpire(run) && run.announced.lease)};
 }
 
 // Garbage collection removes the Jobs of a deleted resource.
@@ -203,6 +224,13 @@ Implication CreditDescribesTheRun(const Operation& run) {
   return {.premise = run.is_credited, .conclusion = !run.is_misdescribed};
 }
 
+// A restore can bring the record without the condition.
+Implication UnresolvedRunBlocks(const Operation& run) {
+  const bool was_hidden = run.was.is_unresolved && run.was.is_unblocked;
+  return {.premise = run.actor == Actor::kOperator && run.is.is_unresolved && !was_hidden,
+          .conclusion = !run.is.is_unblocked};
+}
+
 // --- recovery-ends: the ways of asking for a person ---
 
 // An approval of an outdated plan is not what the resource needs.
@@ -259,6 +287,11 @@ bool Overlap(const Target& one, const Target& other) {
          std::ranges::find_first_of(one.databases, other.databases) != one.databases.end();
 }
 
+// Only the Lease keeps another Apply away from an executor that may still write.
+bool MustLetLeaseExpire(const Operation& run) {
+  return run.was.has_unknown_type || (run.is.is_unresolved && !run.has_visibly_ended);
+}
+
 bool NamesItsSender(const Approval& approval) { return approval.approver == approval.sender; }
 
 // A rival or a withdrawn grant that the manager learns of later is too late to stop the Apply.
@@ -273,6 +306,22 @@ Implication OnlyARunIsCredited(const Attribution& schema) {
 
 Implication LeavesNoFinalizer(const IdleResource& resource) {
   return {.premise = !resource.has_record, .conclusion = !resource.has_finalizer};
+}
+
+Implication RejectedPlanFreesTheLease(const Stop& pass) {
+  return {.premise = pass.plan_is_rejected && pass.can_write_status,
+          .conclusion = !pass.keeps_finished_plan};
+}
+
+// waiting-says-why and refusal-is-reported require a Warning Event in any case.
+Implication ObstacleIsShown(const Stop& pass) {
+  return {.premise = !pass.obstacle.empty() && pass.can_write_status,
+          .conclusion = pass.status_names_obstacle};
+}
+
+Implication FindingStaysShown(const Block& migration) {
+  return {.premise = migration.showed_a_finding,
+          .conclusion = migration.is_blocked || migration.repeats_the_reading};
 }
 
 // Later drift, a moved tag and an edit of anything else leave Ready as it is.
@@ -312,20 +361,28 @@ std::span<const Guarantee> Guarantees() {
        .sentence = "An Apply starts only for the release that an unsuspended spec names, if no "
                    "applied file has changed and its realm and policy allow it. A required "
                    "approval names its plan and the real sender, who may approve, and is unused. "
-                   "The Job runs only that verified plan, and only on the plan's database.",
-       .clauses = {{"wanted", IsStillWanted,
-                    "{id} was marked as dispatched although the spec is suspended or names another "
-                    "release"},
-                   {"history", KeepsTheAppliedFiles,
-                    "{id} was marked as dispatched although its release changes an applied file"},
-                   {"policy", PolicyAllowsIt, "{id} was marked as dispatched against the policy"},
-                   {"approval", IsApproved,
-                    "{id} was marked as dispatched without a valid approval"},
-                   {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"},
-                   {"database", RunsOnThePlannedDatabase,
-                    "{id} sent SQL to another database than the one that its plan is for"},
-                   {"sequence", RunsOnlyItsPlan,
-                    "{id} ran a file that its plan lacks, or ran the files in another order"}}},
+                   "The Job runs only that verified plan, and only on the plan's database. It is "
+                   "not created after a change to the plan's spec, binding or verification policy, "
+                   "nor on an approval that is stale or precedes a refused verification.",
+       .clauses =
+           {{"wanted", IsStillWanted,
+             "{id} was marked as dispatched although the spec is suspended or names another "
+             "release"},
+            {"history", KeepsTheAppliedFiles,
+             "{id} was marked as dispatched although its release changes an applied file"},
+            {"policy", PolicyAllowsIt, "{id} was marked as dispatched against the policy"},
+            {"approval", IsApproved, "{id} was marked as dispatched without a valid approval"},
+            {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"},
+            {"void approval", ApprovalStillStands,
+             "{id} got a Job on an approval that is stale or precedes a refused verification"},
+            {"verification policy", VerificationStillStands,
+             "{id} got a Job although its verification policy is gone or has changed"},
+            {"outdated plan", PlanStillStands,
+             "{id} got a Job although the spec or the binding has changed since its plan"},
+            {"database", RunsOnThePlannedDatabase,
+             "{id} sent SQL to another database than the one that its plan is for"},
+            {"sequence", RunsOnlyItsPlan,
+             "{id} ran a file that its plan lacks, or ran the files in another order"}}},
 
       {.name = "one-executor-per-realm",
        .headline = "two executors never change one database at once",
@@ -353,12 +410,15 @@ std::span<const Guarantee> Guarantees() {
        .clauses = {{"remembered", IsRemembered,
                     "{id} was forgotten: no status records it, and no Warning Event names it"}}},
 
-      {.name = "nothing-is-left-in-silence",  // With LeavesNoFinalizer.
+      // With LeavesNoFinalizer and RejectedPlanFreesTheLease.
+      {.name = "nothing-is-left-in-silence",
        .headline = "no Job, Lease or finalizer is left behind in silence",
-       .sentence = "A held Lease and a Job without a TTL are named by the status, or else by a "
-                   "Warning Event. An idle resource without a record has no finalizer.",
+       .sentence = "A held Lease is named by the status, and a Plan whose result is rejected frees "
+                   "it. Only a run that may still write leaves its Lease to expire, with a Warning "
+                   "Event. A Job without a TTL is named by the status, or else by a Warning Event. "
+                   "An idle resource without a record has no finalizer.",
        .clauses = {{"lease", LeavesNoLease,
-                    "the Lease {lease} was left held without a record or a Warning"},
+                    "the Lease {lease} was left held, needlessly or without a Warning"},
                    {"job", LeavesNoJob, "{job} was left without a TTL or a Warning"}}},
 
       {.name = "claim-or-record",
@@ -370,12 +430,14 @@ std::span<const Guarantee> Guarantees() {
                    {"never neither", NeverNeither,
                     "neither the claim of {id} nor its outcome is stored"}}},
 
-      {.name = "status-is-true",  // With ReadyIsTrue and OnlyARunIsCredited.
+      // With ReadyIsTrue, OnlyARunIsCredited, ObstacleIsShown and FindingStaysShown.
+      {.name = "status-is-true",
        .headline = "a recorded outcome and Ready are true",
        .sentence = "A recorded outcome is unknown, or agrees with what the executor did. "
                    "`status.applied` names the plan, artifact and database of a run that "
                    "completed. If Ready is True and the observed generation is N, a reading has "
-                   "found N's release in N's database.",
+                   "found N's release in N's database. Whatever stops a resource is in its status "
+                   "for as long as it lasts, unless the status cannot be written.",
        .clauses = {{"outcome", OutcomeIsTrue,
                     "the recorded outcome of {id} is not what its executor did"},
                    {"database", OutcomeIsOfThePlannedDatabase,
@@ -385,7 +447,9 @@ std::span<const Guarantee> Guarantees() {
                    {"credit", CreditIsTrue,
                     "status.applied names {id}, which did not complete on its plan's database"},
                    {"description", CreditDescribesTheRun,
-                    "status.applied has another plan, artifact or database than {id} had"}}},
+                    "status.applied has another plan, artifact or database than {id} had"},
+                   {"blocked", UnresolvedRunBlocks,
+                    "{id} is unresolved, but Blocked is not True"}}},
 
       {.name = "recovery-ends",  // HasRecovered.
        .headline = "once faults stop, a resource is in sync, is gone, or asks for a person",

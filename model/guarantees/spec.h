@@ -40,6 +40,10 @@ std::span<const Guarantee> Guarantees();
 // The part of nothing-is-left-in-silence that must hold whenever a resource goes idle.
 Implication LeavesNoFinalizer(const IdleResource& resource);
 
+// The parts of nothing-is-left-in-silence and of status-is-true that must hold after each pass.
+Implication RejectedPlanFreesTheLease(const Stop& pass);
+Implication ObstacleIsShown(const Stop& pass);
+
 // The part of sql-is-authorized that must hold whenever a user approves.
 bool NamesItsSender(const Approval& approval);
 
@@ -49,10 +53,14 @@ Implication IsAdmittedToItsRealm(const Admission& pass);
 // The parts of status-is-true that must hold at each write to a resource.
 Implication ReadyIsTrue(const Readiness& resource);
 Implication OnlyARunIsCredited(const Attribution& schema);
+Implication FindingStaysShown(const Block& migration);
 
 // The predicate of recovery-ends, which must hold eventually, and its first alternative.
 bool HasRecovered(const Recovery& resource);
 bool IsInSync(const Recovery& resource);
+
+// Whether the step may leave the operation's Lease to expire, provided that it warns of that.
+bool MustLetLeaseExpire(const Operation& run);
 
 // Whether executors with these targets must exclude each other.
 bool Overlap(const Target& one, const Target& other);

@@ -89,6 +89,56 @@ TEST(SpecTest, AJobAlsoNeedsAVerifiedPlan) {
             "sql-is-authorized/policy");
 }
 
+TEST(SpecTest, AJobNeedsGroundsThatNothingHasVoided) {
+  const auto create = [](Authorization grounds, Actor actor = Actor::kOperator) {
+    grounds.policy_allows_plan = grounds.has_approval = true;
+    grounds.plan_exists = grounds.artifact_is_verified = true;
+    return Failures({.actor = actor, .was = kMarked, .is = kCreated, .authorization = grounds});
+  };
+  EXPECT_EQ(create({.needs_approval = true}), "");
+  EXPECT_EQ(create({.approval_is_void = true}), "");
+  EXPECT_EQ(create({.needs_approval = true, .approval_is_void = true}),
+            "sql-is-authorized/void approval");
+  EXPECT_EQ(create({.policy_has_changed = true}), "sql-is-authorized/verification policy");
+  EXPECT_EQ(create({.spec_has_changed = true}), "sql-is-authorized/outdated plan");
+  EXPECT_EQ(create({.binding_has_changed = true}), "sql-is-authorized/outdated plan");
+  EXPECT_EQ(create({.policy_has_changed = true}, Actor::kOther), "");
+}
+
+TEST(SpecTest, AnUnresolvedRunStaysBlocked) {
+  constexpr Moment kShown = {.is_unresolved = true};
+  constexpr Moment kHidden = {.is_unresolved = true, .is_unblocked = true};
+  EXPECT_EQ(Failures({.was = kShown, .is = kShown}), "");
+  EXPECT_EQ(Failures({.was = kShown, .is = kHidden}), "status-is-true/blocked");
+  EXPECT_EQ(Failures({.was = {.is_unblocked = true}, .is = kHidden}), "status-is-true/blocked");
+  EXPECT_EQ(Failures({.was = kHidden, .is = kHidden}), "");
+  EXPECT_EQ(Failures({.actor = Actor::kOther, .was = kShown, .is = kHidden}), "");
+}
+
+TEST(SpecTest, OnlyAReadingEndsAFinding) {
+  EXPECT_TRUE(FindingStaysShown({.showed_a_finding = true, .is_blocked = true}).Holds());
+  EXPECT_TRUE(FindingStaysShown({.showed_a_finding = true, .repeats_the_reading = true}).Holds());
+  EXPECT_FALSE(FindingStaysShown({.showed_a_finding = true}).Holds());
+}
+
+TEST(SpecTest, AnObstacleIsInAStatusThatCanBeWritten) {
+  Stop pass = {.obstacle = "exceeded quota"};
+  EXPECT_TRUE(ObstacleIsShown(pass).Holds());
+  pass.can_write_status = true;
+  EXPECT_FALSE(ObstacleIsShown(pass).Holds());
+  pass.status_names_obstacle = true;
+  EXPECT_TRUE(ObstacleIsShown(pass).Holds());
+}
+
+TEST(SpecTest, ARejectedPlanKeepsNoLease) {
+  Stop pass = {.plan_is_rejected = true, .keeps_finished_plan = true};
+  EXPECT_TRUE(RejectedPlanFreesTheLease(pass).Holds());
+  pass.can_write_status = true;
+  EXPECT_FALSE(RejectedPlanFreesTheLease(pass).Holds());
+  pass.keeps_finished_plan = false;
+  EXPECT_TRUE(RejectedPlanFreesTheLease(pass).Holds());
+}
+
 TEST(SpecTest, ExecutorsShareNeitherRealmNorDatabase) {
   const auto together = [](Target one, Target other) {
     return Failures({.is = kRunning, .target = one, .other_executors = {{"other", other}}});
@@ -175,13 +225,19 @@ TEST(SpecTest, WhatCannotBeKeptIsAnnounced) {
   }
 }
 
-TEST(SpecTest, AHeldLeaseIsNamedOrAnnounced) {
+TEST(SpecTest, AHeldLeaseIsNamedUnlessItsRunMayWrite) {
   constexpr char kSilent[] = "nothing-is-left-in-silence/lease";
   constexpr Moment kNamed = {.holds_lease = true, .has_claim = true};
   constexpr Moment kOrphaned = {.holds_lease = true};
   EXPECT_EQ(Failures({.was = kNamed, .is = kOrphaned}), kSilent);
   EXPECT_EQ(Failures({.was = {}, .is = kOrphaned}), kSilent);
-  EXPECT_EQ(Failures({.was = kNamed, .is = kOrphaned, .announced = {.lease = true}}), "");
+  EXPECT_EQ(Failures({.was = kNamed, .is = kOrphaned, .announced = {.lease = true}}), kSilent);
+  Operation unresolved = {.was = kNamed, .is = {.holds_lease = true, .is_unresolved = true}};
+  EXPECT_EQ(Failures(unresolved), kSilent);
+  unresolved.announced.lease = true;
+  EXPECT_EQ(Failures(unresolved), "");
+  unresolved.has_visibly_ended = true;
+  EXPECT_EQ(Failures(unresolved), kSilent);
   EXPECT_EQ(Failures({.was = kNamed, .is = {.holds_lease = true, .has_pending_release = true}}),
             "");
   EXPECT_EQ(Failures({.was = kOrphaned, .is = kOrphaned}), "");

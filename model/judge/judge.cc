@@ -7,6 +7,7 @@
 #include "model/checks/queries.h"
 #include "model/guarantees/exemptions.h"
 #include "model/guarantees/observe.h"
+#include "model/guarantees/obstacles.h"
 #include "model/guarantees/spec.h"
 #include "model/judge/checker.h"
 
@@ -46,6 +47,40 @@ void JudgeIdleResource(const PassContext& context, Findings& findings) {
   if (!result.premise) return;
   findings.Expect(result.conclusion, [&] {
     return absl::StrCat(context.Name(), ": went idle with a finalizer that no record needs");
+  });
+}
+
+void JudgeRejectedPlan(const PassContext& context, Findings& findings) {
+  if (context.trace.forbidden.empty()) return;
+  const guarantees::Implication result = guarantees::RejectedPlanFreesTheLease(
+      guarantees::ObserveStop(context, StartsNewer(context.trace)));
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(), ": keeps the Lease for a Plan whose result is rejected: ",
+                        context.trace.forbidden);
+  });
+}
+
+void JudgeObstacle(const PassContext& context, Findings& findings) {
+  if (context.result.status.ok() && context.trace.forbidden.empty()) return;
+  const guarantees::Stop stop = guarantees::ObserveStop(context, StartsNewer(context.trace));
+  const guarantees::Implication result = guarantees::ObstacleIsShown(stop);
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(),
+                        ": its status does not show what stops it: ", stop.obstacle);
+  });
+}
+
+void JudgeBlock(const CheckContext& context, Findings& findings) {
+  if (context.before.migration == nullptr) return;
+  const guarantees::Implication result =
+      guarantees::FindingStaysShown(guarantees::ObserveBlock(context.write));
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(), ": Blocked turns False, although no ",
+                        guarantees::ReadingThatBlocks(context.before),
+                        " has found that the obstacle is gone");
   });
 }
 
@@ -155,13 +190,15 @@ std::vector<PropertyInfo> GuaranteedProperties() {
          .check = is_liveness ? "On the graph of fault-free steps, and at the end of each walk."
                               : "After each stored write and each step of any actor."});
     if (guarantee.name == "nothing-is-left-in-silence")
-      properties.back().after_pass = {JudgeIdleResource};
+      properties.back().after_pass = {JudgeIdleResource, JudgeRejectedPlan};
     if (guarantee.name == "sql-is-authorized") {
       properties.back().at_step = {JudgeApprovals};
       properties.back().after_pass = {JudgeAdmission};
     }
-    if (guarantee.name == "status-is-true")
-      properties.back().at_change = {JudgeReadiness, JudgeAttribution};
+    if (guarantee.name == "status-is-true") {
+      properties.back().at_change = {JudgeReadiness, JudgeAttribution, JudgeBlock};
+      properties.back().after_pass = {JudgeObstacle};
+    }
   }
   return properties;
 }

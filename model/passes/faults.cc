@@ -57,6 +57,29 @@ api::Response ErrorResponse(int code, const char* reason, std::string message) {
 // All ambiguous responses share one message, so copying it into a status creates no extra states.
 constexpr char kTimeoutMessage[] = "request did not complete within the allowed duration";
 
+struct Answer {
+  const char* name;
+  int code;
+  const char* reason;
+};
+
+// The answers to a write that may have been stored.
+constexpr Answer kUnclearAnswers[] = {{"times out", 504, api::kTimeout},
+                                      {"loses its connection", 0, ""},
+                                      {"gets a 500", 500, api::kInternalError},
+                                      {"gets a proxy's 429", 429, ""},
+                                      {"gets a proxy's 503", 503, ""}};
+
+// The answers to a read that say nothing about the object.
+constexpr Answer kReadFailures[] = {
+    {"times out", 504, api::kTimeout},     {"is not sent", 0, api::kNotSent},
+    {"gets a 403", 403, api::kForbidden},  {"gets a proxy's 404", 404, ""},
+    {"gets a 429", 429, api::kRetryLater}, {"gets a 500", 500, api::kInternalError}};
+
+api::Response ResponseWith(const Answer& answer) {
+  return ErrorResponse(answer.code, answer.reason, kTimeoutMessage);
+}
+
 // Rejects a Job create before storage: with an unreachable webhook for a schema, and with
 // throttling for a migration (docs/lifecycle/overview.md#retry-a-rejected-create).
 uint8_t RefusalOfJob(const api::Request& request) {
@@ -87,7 +110,7 @@ api::Response ResponseOf(const SentWrite& sent) {
     case WriteFault::kLostNotStored:
     case WriteFault::kLostStored:
     case WriteFault::kLate:
-      return TimeoutResponse();
+      return ResponseWith(kUnclearAnswers[sent.unclear_answer]);
     case WriteFault::kRefused: {
       api::Response response;
       response.status = sim::RefusalError(sent.refusal, request);
@@ -155,8 +178,6 @@ std::string RequestText(const api::Request& request) {
                       request.subresource == api::Subresource::kStatus ? " status" : "");
 }
 
-api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kTimeoutMessage); }
-
 sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptions& digest) {
   sim::World stopped = world;
   sim::Process& process = stopped.processes[index];
@@ -169,13 +190,15 @@ sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptio
   return stopped;
 }
 
-bool FaultInjector::ChooseReadFailure(engine::TextFn label) {
-  if (run_ == nullptr || !options_.failing_reads) return false;
-  const uint32_t picked = run_->Choose(2, 1, [&](uint32_t option) {
-    return engine::ChoiceText{label(), option == 0 ? "succeeds" : "times out"};
+std::optional<api::Response> FaultInjector::ChooseReadFailure(engine::TextFn label) {
+  if (run_ == nullptr || !options_.failing_reads) return std::nullopt;
+  const uint32_t failures = options_.recorded_refusals ? std::size(kReadFailures) : 1;
+  const uint32_t picked = run_->Choose(1 + failures, 1, [&](uint32_t option) {
+    return engine::ChoiceText{label(), option == 0 ? "succeeds" : kReadFailures[option - 1].name};
   });
-  injected_transient_fault_ |= picked != 0;
-  return picked != 0;
+  if (picked == 0) return std::nullopt;
+  injected_transient_fault_ = true;
+  return ResponseWith(kReadFailures[picked - 1]);
 }
 
 bool FaultInjector::ChooseLostReply() {
@@ -206,7 +229,18 @@ void FaultInjector::ChooseWriteFault(const sim::World& world, SentWrite& write) 
   injected_transient_fault_ |= picked != 0 && picked < first_persistent;
   write.fault = faults[picked];
   write.refusal = UsualRefusal(write.fault, request);
-  if (picked == 0 && options_.recorded_refusals) ChooseRefusal(write);
+  if (!options_.recorded_refusals) return;
+  if (picked == 0) ChooseRefusal(write);
+  if (write.fault == WriteFault::kLostNotStored || write.fault == WriteFault::kLostStored)
+    ChooseUnclearAnswer(write);
+}
+
+// The fault has been counted already.
+void FaultInjector::ChooseUnclearAnswer(SentWrite& write) {
+  const uint32_t picked = run_->Choose(std::size(kUnclearAnswers), 0, [&](uint32_t option) {
+    return engine::ChoiceText{RequestText(write.request), kUnclearAnswers[option].name};
+  });
+  write.unclear_answer = static_cast<uint8_t>(picked);
 }
 
 void FaultInjector::ChooseRefusal(SentWrite& write) {

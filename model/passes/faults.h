@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,21 +34,20 @@ std::vector<WriteFault> WriteFaultsOf(const lifecycle::api::Request& request);
 // Returns the label of a request in reports and schedules, such as "patch schema/a status".
 std::string RequestText(const lifecycle::api::Request& request);
 
-// Returns the 504 response of a request that timed out.
-lifecycle::api::Response TimeoutResponse();
-
 // Returns `world`, canonicalized, after the process at `index` has crashed and restarted. The
 // process loses its memory, cache and paused passes, and all its resources are due.
 sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptions& digest);
 
 // Faults that a scenario can enable in addition to WriteFaultsOf().
 struct FaultOptions {
-  bool failing_reads = false;      // Direct reads may time out.
-  bool late_creates = false;       // WriteFault::kLate.
-  bool rejections = false;         // WriteFault::kForbidden and kThrottled.
-  bool recorded_refusals = false;  // Each of sim::RecordedRefusals(), once and for good.
-  bool pauses_anywhere = false;    // A pass may pause before any API call.
-  uint32_t pause_cost = 0;         // How much a pause counts against the fault bound.
+  bool failing_reads = false;  // Direct reads may time out.
+  bool late_creates = false;   // WriteFault::kLate.
+  bool rejections = false;     // WriteFault::kForbidden and kThrottled.
+  // Each of sim::RecordedRefusals(), once and for good, and the other answers that a failed request
+  // can get in place of a timeout.
+  bool recorded_refusals = false;
+  bool pauses_anywhere = false;  // A pass may pause before any API call.
+  uint32_t pause_cost = 0;       // How much a pause counts against the fault bound.
 };
 
 // Maps a crash point to the number under which the engine reports it.
@@ -62,8 +62,8 @@ class FaultInjector {
                 sim::DigestOptions digest)
       : run_(run), options_(options), tag_of_(tag_of), digest_(digest) {}
 
-  // Returns whether a direct read times out. `label` describes the read.
-  bool ChooseReadFailure(engine::TextFn label);
+  // Returns the response of a direct read that fails. `label` describes the read.
+  std::optional<lifecycle::api::Response> ChooseReadFailure(engine::TextFn label);
   // Returns whether the reply of a handler fails to reach the sender.
   bool ChooseLostReply();
   // Sets the fault and the refusal of `write`, unless a persistent rejection already applies to it.
@@ -83,6 +83,7 @@ class FaultInjector {
 
  private:
   void ChooseRefusal(SentWrite& write);
+  void ChooseUnclearAnswer(SentWrite& write);
   bool PausesAt(const sim::World& world, const SentWrite& sent, absl::string_view side);
 
   engine::StepRun<sim::World>* run_;

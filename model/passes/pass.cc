@@ -120,9 +120,10 @@ class PassEnv final : public api::Env {
   // Cached reads may be stale, but never fail.
   api::Response Handle(const api::ReadCall& call, api::Site site) {
     const bool direct = call.freshness == api::Freshness::kDirect;
-    if (direct && faults_.ChooseReadFailure([&] { return "read " + api::ShortName(call.key); })) {
+    const auto label = [&] { return "read " + api::ShortName(call.key); };
+    if (const auto failure = direct ? faults_.ChooseReadFailure(label) : std::nullopt) {
       recorder_.AddFailedRead(call.key.kind, site);
-      return TimeoutResponse();
+      return *failure;
     }
     api::Response response = direct || process().cache == nullptr
                                  ? server_.Read(world_, call)
@@ -137,9 +138,9 @@ class PassEnv final : public api::Env {
   api::Response Handle(const api::ListCall& call, api::Site site) {
     const bool direct = call.freshness == api::Freshness::kDirect;
     const auto label = [&] { return absl::StrCat("list ", api::KindName(call.kind)); };
-    if (direct && faults_.ChooseReadFailure(label)) {
+    if (const auto failure = direct ? faults_.ChooseReadFailure(label) : std::nullopt) {
       recorder_.AddFailedRead(call.kind, site);
-      return TimeoutResponse();
+      return *failure;
     }
     api::Response response = direct || process().cache == nullptr
                                  ? server_.List(world_, call)
@@ -148,9 +149,9 @@ class PassEnv final : public api::Env {
     return response;
   }
   api::Response Handle(const api::LogCall& call, api::Site) {
-    const bool failed = faults_.ChooseReadFailure([&] { return "read the log of " + call.pod; });
-    recorder_.AddLogRead(call, failed);
-    return failed ? TimeoutResponse() : server_.Log(world_, call);
+    const auto failure = faults_.ChooseReadFailure([&] { return "read the log of " + call.pod; });
+    recorder_.AddLogRead(call, failure.has_value());
+    return failure ? *failure : server_.Log(world_, call);
   }
   api::Response Handle(const api::WallClockCall&, api::Site) {
     api::Response response;

@@ -105,6 +105,7 @@ struct SentWrite {
   WriteFault fault = WriteFault::kNone;
   uint8_t refusal =
       0;  // For kRefused, kForbidden and kThrottled: an index into RecordedRefusals().
+  uint8_t unclear_answer = 0;  // For kLostNotStored and kLostStored: 0 is the 504 (faults.cc).
   bool stored = false;
   bool refused = false;  // The API server rejected it: admission, validation or a precondition.
   // The persistent rejection that refused it: kForbidden, kThrottled or kNone.

@@ -35,6 +35,17 @@ std::vector<RecordedRefusal> ParseRefusals() {
   return rows;
 }
 
+// A webhook chooses the code of its denial. These codes otherwise mean something else.
+std::vector<RecordedRefusal> WithOtherDenials(std::vector<RecordedRefusal> rows) {
+  const RecordedRefusal denial = *std::ranges::find(rows, "webhook-denies", &RecordedRefusal::name);
+  for (const int code : {404, 409, 429, 500}) {
+    RecordedRefusal& row = rows.emplace_back(denial);
+    row.name = absl::StrCat(denial.name, "-", code);
+    row.code = code;
+  }
+  return rows;
+}
+
 std::string WithNamesOf(const api::Request& request, absl::string_view message) {
   const std::string resource = ResourceName(request.key.kind);
   const std::pair<std::string, std::string> parts =
@@ -58,7 +69,7 @@ std::string WithNamesOf(const api::Request& request, absl::string_view message) 
 }  // namespace
 
 const std::vector<RecordedRefusal>& RecordedRefusals() {
-  static const auto& rows = *new std::vector<RecordedRefusal>(ParseRefusals());
+  static const auto& rows = *new std::vector<RecordedRefusal>(WithOtherDenials(ParseRefusals()));
   return rows;
 }
 

@@ -28,7 +28,7 @@ struct RecordedRefusal {
   std::string message;  // With names in braces.
 };
 
-// Returns the rows of the table, in order.
+// Returns the rows of the table, in order, and then a webhook's denial with other codes.
 const std::vector<RecordedRefusal>& RecordedRefusals();
 
 // Returns the index of the row with this name, which must exist.

@@ -150,6 +150,8 @@ struct OperationTruth {
 struct ApprovalTruth {
   std::vector<std::string> spent_by;  // Operations whose stored Jobs it authorized, sorted.
   std::string consumed_by;            // The operation whose claim consumed it.
+  // It could still be used when its resource recorded a refused verification.
+  bool precedes_a_refusal = false;
   friend bool operator==(const ApprovalTruth&, const ApprovalTruth&) = default;
 };
 

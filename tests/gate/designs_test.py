@@ -16,7 +16,8 @@ OLDER = EXECUTION | {"refused-create-is-unknown", "ordinary-release-is-unrecorde
 # Every page has these.
 HOLES = {"foreground-deletion-stops-the-executor", "lease-is-taken-for-a-retired-claim",
          "lost-status-does-not-hold-deletion", "statement-outlives-its-pod",
-         "unresolved-run-does-not-hold-deletion", "waiting-uses-up-the-window"}
+         "unrecorded-epoch-orphans-the-lease", "unresolved-run-does-not-hold-deletion",
+         "waiting-uses-up-the-window"}
 
 
 def search(gate, design, *scenarios, faults=1, verdicts=("readable", "holes")):
@@ -80,6 +81,11 @@ def test_a_late_start_is_a_hole_of_the_pages(gate):
     printed = gate.run(1, "replay", f"{TREE}/docs/gate/late-start.schedule")
     assert "known hole waiting-uses-up-the-window" in printed
     assert "file 1: 1 of 2 statements" in printed
+
+
+def test_an_unrecorded_epoch_is_a_hole_of_the_pages(gate):
+    printed = gate.run(1, "replay", f"{TREE}/docs/gate/orphaned-lease.schedule")
+    assert "known hole unrecorded-epoch-orphans-the-lease" in printed
 
 
 def test_a_statement_that_outlives_its_pod_is_a_hole_of_the_pages(gate):

@@ -87,7 +87,8 @@ class MigrationWrite {
   }
 
   void Phase() {
-    Shows(api::condition::kBlocked, is_.phase() == api::phase::kBlocked);
+    // status-is-true and conditions-are-accurate judge it in the other phases.
+    if (is_.phase() == api::phase::kBlocked) Shows(api::condition::kBlocked, true);
     if (is_.phase() == api::phase::kFailed)
       fields_.Expect("Ready's message", !Shown(api::condition::kReady).message().empty());
     if (is_.phase() == api::phase::kSuspended)

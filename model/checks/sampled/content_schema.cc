@@ -277,11 +277,20 @@ class SchemaWrite {
     });
   }
 
+  // report-a-refused-plan.
+  bool WasRefusedItsPlan() const {
+    const std::string& message =
+        ConditionOf(is_.conditions(), api::condition::kReconciliationFailed).message();
+    return !is_.has_plan() && message.starts_with("the plan cannot be published: ") &&
+           !(context_.trace.warnings.empty() && context_.trace.retries.empty());
+  }
+
   void Planned(const api::FramePayload& frame) {
     const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
     const api::PendingObservation& proof = was_.pending_observation();
     const bool has_failed =
         changes && was_.has_pending_observation() && !was_.unconfirmed_apply().failure().empty();
+    if (WasRefusedItsPlan()) return PhaseIs(api::phase::kFailed);
     if (changes && !has_failed && !is_.has_plan() && FoundItsNameOccupied()) {
       return PhaseIs(was_.has_pending_observation() ? api::phase::kPending : api::phase::kFailed);
     }

@@ -279,7 +279,7 @@ constexpr Precondition<Write> kWrites[] = {
     {Write::kRunAccounted, "", kJob, kJobOfOnePod},
     {Write::kRunAccounted, "", kLease, kOwnLease},
     {Write::kRunAccounted, "", kPlan, "gone,metadata.uid"},
-    {Write::kLeaseReleased, "", kLease, kOwnLease},
+    {Write::kLeaseReleased, "", kLease, "gone,spec.holder_identity"},
     // process-acknowledgments, docs/lifecycle/objects.md#copy-of-an-unresolved-run.
     {Write::kRunAcknowledged, "", kDecision,
      "gone,metadata.deletion_timestamp_ms,spec{migration_ref.uid|operation_id|"

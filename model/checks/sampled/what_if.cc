@@ -130,10 +130,13 @@ class Script {
 
   absl::Status Check(const std::string& path, const std::string& test, const std::string& value) {
     ASSIGN_OR_RETURN(const std::optional<std::string> found, state_.Get(path));
-    const bool holds = test == "no"   ? !found
-                       : test == "==" ? found == value
-                       : test == "!=" ? found && found != value
-                                      : found && absl::StrContains(*found, value);
+    // An empty text is a default value, even in a field that can store one.
+    const bool is_present = found && !found->empty();
+    const bool holds = test == "no"    ? !is_present
+                       : test == "has" ? is_present
+                       : test == "=="  ? found == value
+                       : test == "!="  ? found && found != value
+                                       : found && absl::StrContains(*found, value);
     if (holds) return absl::OkStatus();
     return Wrong(absl::StrCat(path, " is ", found ? StartOf(*found) : "absent"));
   }
