@@ -44,7 +44,8 @@ struct NextActions {
   std::set<std::string> same_pass;
   std::set<std::string> later;
   bool pass_ends = false;
-  WriteSet writes;  // Those of all these actions.
+  WriteSet writes;              // Those of all these actions.
+  bool lists_examples = false;  // See RowSpec::lists_later_writes.
 };
 using NextByFamily = std::map<bool, NextActions>;  // By whether the resource is a schema.
 
@@ -55,10 +56,11 @@ NextByFamily NextActionsOf(const RowSpec& spec, const std::vector<Occurrence>& o
     const auto& [recoveries, edge, index] = occurrence;
     const auto& from = NodeOf(recoveries, edge->from);
     // A bad release makes its Job fail without any fault.
-    const bool follows_a_failure =
-        from.faults > 0 || edge->writes[index].after_fault || from.facts.Has({Fact::kJobFailed});
+    const bool follows_a_failure = from.faults > 0 || edge->writes[index].after_fault ||
+                                   from.facts.Has({Fact::kJobFailed}) || from.has_lasting_failure;
     if (follows_a_failure && !spec.needs_a_fault) continue;
     NextActions& next = by_family[IsOfSchema(recoveries)];
+    next.lists_examples = spec.lists_later_writes;
     if (const StoredWrite* following = NextWriteInPass(spec, occurrence)) {
       next.same_pass.insert(following->action.phrase);
       next.writes |= following->writes;
@@ -78,8 +80,11 @@ std::string TextOf(const NextActions& next) {
   const std::string same_pass =
       "the same pass " + Listed({next.same_pass.begin(), next.same_pass.end()}, "or");
   if (!next.same_pass.empty()) return next.pass_ends ? same_pass + ", or ends" : same_pass;
-  if (next.later.empty() || next.later.size() > kLaterActionsMax) return "the pass ends";
-  return "the pass ends, and a later one " + Listed({next.later.begin(), next.later.end()}, "or");
+  const bool has_too_many = next.later.size() > kLaterActionsMax;
+  if (next.later.empty() || (has_too_many && !next.lists_examples)) return "the pass ends";
+  return absl::StrCat("the pass ends, and a later one ",
+                      has_too_many ? "makes the next write. For example, it " : "",
+                      Listed({next.later.begin(), next.later.end()}, "or"));
 }
 
 // Returns the second column.
@@ -248,12 +253,12 @@ bool IsSameAfterItsWait(const Observed& timely, const std::string& deadline, con
 }
 
 // Returns `recovery` as a row with RowSpec::spans_the_job describes it.
-Observed ByTheEndOfTheJob(const Observed& recovery, bool succeeds) {
-  Observed coarse = {{}, {.actions = recovery.course.actions}, {}};
+Observed ByTheEndOfTheJob(const Observed& recovery, const Facts& end) {
+  Observed coarse = {end, {.actions = recovery.course.actions}, {}};
   coarse.facts.Set(Fact::kSchema, recovery.facts.Has({Fact::kSchema}));
-  coarse.facts.Set(Fact::kJobSucceeds, succeeds);
   coarse.facts.Set(Fact::kJobFinished, false);
-  coarse.common.after_the_job = succeeds && recovery.common.after_the_job;
+  const bool has_result = end.Has({Fact::kJobSucceeds}) || end.Has({Fact::kNoResult, false});
+  coarse.common.after_the_job = has_result && recovery.common.after_the_job;
   return coarse;
 }
 
@@ -284,8 +289,8 @@ std::vector<Observed> RecoveriesFrom(const std::vector<Stop>& stops, const RowSp
           return IsSameAfterItsWait(timely, deadline, observed);
         };
         if (spec.spans_the_job) {
-          for (const auto& [succeeds, example] : recovery.example_by_success)
-            add(ByTheEndOfTheJob(observed, succeeds), example);
+          for (const auto& [end, example] : recovery.example_by_end)
+            add(ByTheEndOfTheJob(observed, end), example);
         } else if (!is_past_deadline || absl::c_none_of(all, is_same)) {
           add(observed, recovery.example);
         }
@@ -335,7 +340,7 @@ class RecoveryText {
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
         if (schedule_of)
           sentence.add_examples()->set_schedule(
-              Summarize(one, outcome).first->example(schedule_of));
+              Summarize(one, outcome).Example().example(schedule_of));
       }
     }
   }
@@ -358,13 +363,20 @@ class RecoveryText {
  private:
   struct Summary {
     Common common;
-    bool job_may_run = false;  // The Job has not finished at some restart.
     const Observed* first = nullptr;
+    const Observed* with_running_job =
+        nullptr;  // The first whose Job has not finished at the restart.
 
     void Add(const Observed& one) {
-      if (first == nullptr) *this = {one.common, false, &one};
+      if (first == nullptr) *this = {one.common, &one};
       common.Merge(one.common);
-      job_may_run |= one.facts.Has({Fact::kJobFinished, false});
+      if (with_running_job == nullptr && one.facts.Has({Fact::kJobFinished, false}))
+        with_running_job = &one;
+    }
+
+    // A sentence that says that recovery awaits the Job needs an example in which it does.
+    const Observed& Example() const {
+      return common.after_the_job && with_running_job != nullptr ? *with_running_job : *first;
     }
   };
 
@@ -403,7 +415,7 @@ class RecoveryText {
       if (also != nullptr && also->course == course) summary.Add(*also);
       // An exception says only what differs, and "without a wait" says enough.
       summary.common.first_write &= one.any_of.empty() && !any_waits;
-      alternatives.push_back(TextOf(course, summary.common, summary.job_may_run));
+      alternatives.push_back(TextOf(course, summary.common, summary.with_running_job != nullptr));
       if (any_waits && !course.waits) alternatives.back() += " without a wait";
       in_first_pass &= summary.common.in_first_pass;
     }
@@ -513,9 +525,12 @@ void AddUserActions(const RowSpec& spec, const RowScope& scope, const std::vecto
     acts.merge(needed);
   }
   for (const std::string& act : acts) row.add_user_actions(act);
-  if (spec.names_user_actions && blocks_migration)
-    row.add_if_stopped()->set_text(
-        "An `unresolvedRun` can block the migration until a person acts.");
+  if (!spec.names_user_actions || !blocks_migration) return;
+  WriteTable::Sentence& sentence = *row.add_if_stopped();
+  sentence.set_starts_line(true);
+  sentence.set_text(
+      "Whether or not the Lease is released, an `unresolvedRun` can block the migration until a "
+      "person acts.");
 }
 
 TableObservations::Facts ToProto(const Facts& facts) {

@@ -98,6 +98,25 @@ TEST_F(CellsTest, ARowThatSpansTheJobDependsOnItsEnd) {
             "succeed, recovery gives up.");
 }
 
+TEST_F(CellsTest, AMigrationsFailedJobCountsByItsResult) {
+  for (const uint32_t node : {1, 2, 3, 4, 5}) {
+    graph_.nodes[node].facts.Set(Fact::kSchema, false);
+    graph_.nodes[node].facts.Set(Fact::kJobFinished, node > 2);
+    graph_.nodes[node].facts.Set(Fact::kJobFailed, node > 3);
+    if (node > 3) graph_.nodes[node].facts.Set(Fact::kNoResult, node == 5);
+  }
+  Step(1, 2);
+  for (const uint32_t end : {3, 4, 5}) {
+    Step(2, end, Edge::Kind::kEnvironment);
+    Pass(end, 7, end == 5 ? "gives up" : "records").writes[0].action.records_unknown = end == 5;
+  }
+  spec_.spans_the_job = true;
+  EXPECT_EQ(
+      Cell(),
+      "Normally recovery records once the Job and its Pod have ended. If the executor left no "
+      "definite result, recovery gives up.");
+}
+
 TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
   Step(1, 2);
   Wait(2, 3, 10'000);

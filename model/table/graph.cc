@@ -180,6 +180,7 @@ void GraphRecorder::OnState(const sim::World& state, const engine::Visit& visit)
       absl::c_find_if(state.processes, [](const sim::Process& one) { return one.running; });
   Node& node = NodeAt(visit.node());
   node.faults = visit.faults();
+  node.has_lasting_failure = state.truth.lasting_failure->has_value();
   if (running->work.empty()) return;
   const lifecycle::api::Key& resource = running->work.front().resource;
   node.facts = FactsOf(state, resource);

@@ -68,10 +68,11 @@ struct Edge {
 
 struct Node {
   Facts facts;
-  int64_t job_template = 0;  // See TemplateOf().
-  std::string deadline;      // See DeadlineOf().
-  uint32_t faults = 0;       // The fewest that reach it.
-  bool ended = false;        // The scenario ends here, so it has no edges.
+  int64_t job_template = 0;          // See TemplateOf().
+  std::string deadline;              // See DeadlineOf().
+  uint32_t faults = 0;               // The fewest that reach it.
+  bool ended = false;                // The scenario ends here, so it has no edges.
+  bool has_lasting_failure = false;  // Its Jobs fail without a fault.
   std::vector<Edge> edges;
 };
 

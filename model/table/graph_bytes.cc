@@ -72,8 +72,8 @@ class GraphArchive {
   }
 
   void CopyOne(Node& node) {
-    auto& [facts, job_template, deadline, faults, ended, edges] = node;
-    Copy(facts, job_template, deadline, faults, ended, edges);
+    auto& [facts, job_template, deadline, faults, ended, has_lasting_failure, edges] = node;
+    Copy(facts, job_template, deadline, faults, ended, has_lasting_failure, edges);
   }
 
   void CopyOne(Arrival& arrival) {

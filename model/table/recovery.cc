@@ -64,6 +64,16 @@ std::vector<Hop> With(std::vector<Hop> hops, Hop hop) {
   return hops;
 }
 
+// `facts` are those at the decision.
+Facts EndOfTheJob(const Facts& facts) {
+  const bool succeeds = facts.Has({Fact::kJobFinished}) && facts.Has({Fact::kJobFailed, false});
+  Facts end;
+  end.Set(Fact::kJobSucceeds, succeeds);
+  if (facts.Has({Fact::kSchema, false}))
+    end.Set(Fact::kNoResult, !succeeds && !facts.Has({Fact::kNoResult, false}));
+  return end;
+}
+
 // A recovery up to some node.
 struct Progress {
   uint32_t node = 0;
@@ -186,8 +196,7 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
     Recovery& recovery =
         courses.try_emplace({waits, done.actions}, Recovery{common, hops}).first->second;
     recovery.common.Merge(common);
-    recovery.example_by_success.try_emplace(
-        facts.Has({Fact::kJobFinished}) && facts.Has({Fact::kJobFailed, false}), hops);
+    recovery.example_by_end.try_emplace(EndOfTheJob(facts), hops);
   };
   std::deque<std::pair<Progress, std::vector<Hop>>> open = {{{.node = restart}, {}}};
   std::set<Progress> seen;

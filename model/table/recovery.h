@@ -44,8 +44,8 @@ struct Common {
 struct Recovery {
   Common common;
   std::vector<Hop> example;  // A shortest one.
-  // Likewise, by whether the Job has succeeded at its end.
-  std::map<bool, std::vector<Hop>> example_by_success = {};
+  // Likewise, by how the Job has ended: kJobSucceeds and, for a migration, kNoResult.
+  std::map<Facts, std::vector<Hop>> example_by_end = {};
 };
 
 // A state in which the next process may start, and the steps from the stop to it.

@@ -6,6 +6,11 @@
 namespace model::table {
 namespace {
 
+constexpr char kOnlyAnIncompatibleUpgrade[] =
+    " (only with a new runner protocol or controller-state version; any other upgrade waits for "
+    "the "
+    "Apply)";
+
 // Returns all but those that the table cannot describe.
 Disturbances AnyDisturbance() {
   Disturbances all;
@@ -138,7 +143,8 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
        .stored = {kLeaseHeld}},
       {.id = "retirement",
        .title = rotation(concessions.has_retirement_record ? " and `pendingBindingRetirement`" : "",
-                         kMarked),
+                         kMarked) +
+                (concessions.keeps_run_across_rotation ? kOnlyAnIncompatibleUpgrade : ""),
        .subject =
            Subject{.writes = {Write::kSchemaBindingRotated}, .written_while = Literal{kMarked}},
        .covers = {kNewBinding, kDeletedJob},
@@ -153,10 +159,31 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
                           .written_while = Literal{kProofPending}},
        .covers = {kNewBinding},
        .needs_a_fault = true,
+       .lists_later_writes = true,
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"}},
   };
   for (RowSpec& row : rows) row.matches = std::bind_front(&Subject::Includes, *row.subject);
   return rows;
+}
+
+std::vector<std::string> DifferencesFromThePage(const Concessions& concessions) {
+  std::vector<std::string> notes;
+  const auto add = [&](bool differs, absl::string_view row, absl::string_view how) {
+    if (differs)
+      notes.push_back(absl::StrCat(row, " differs from the page \"Mutation lifecycle\", ", how));
+  };
+  add(concessions.refreshes_snapshot, "The row of `admissionSnapshot`",
+      "which refuses a changed Job template instead of taking a new snapshot.");
+  add(!concessions.Has(KnownWindow::kMissingJob), "The wait for a late create",
+      "which records an unknown outcome as soon as it finds no Job.");
+  add(true, "The row of the TTL",
+      "which says that the next pass reaches the same verdict. It cannot once the TTL has removed "
+      "the Job.");
+  add(!concessions.Has(KnownWindow::kUnrecordedEpoch), "The row of `pendingLockRelease`",
+      "which releases the Lease only under the epoch that the claim has recorded.");
+  add(concessions.keeps_run_across_rotation, "The row of `pendingBindingRetirement`",
+      "in which any new execution binding makes the outcome of a running Apply unknown.");
+  return notes;
 }
 
 std::vector<RowSpec> DerivedRows() {

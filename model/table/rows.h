@@ -40,6 +40,8 @@ struct RowSpec {
   // The Job runs within the window. So its end tells the recoveries apart, and not the state at the
   // restart, and they name no waits. Its `scenarios` are those in which the Job fails.
   bool spans_the_job = false;
+  // If many writes can come next, the second column has those of its scenarios as examples.
+  bool lists_later_writes = false;
   bool names_user_actions = false;       // Say so if a migration may need a user.
   bool says_if_repeated = false;         // Say whether recovery finds the write or repeats it.
   std::vector<Fact> stored = {};         // Stated if they are the same at all of those stops.
@@ -54,6 +56,9 @@ struct RowSpec {
 // Returns the rows of an Apply, in the order of their writes, for a design with `concessions`:
 // those of the page "Mutation lifecycle", and those of the Lease and of the Job's create.
 std::vector<RowSpec> ApplyRows(const Concessions& concessions);
+
+// Returns a note for each of those rows that differs from its row on that page.
+std::vector<std::string> DifferencesFromThePage(const Concessions& concessions);
 
 // Returns a row for each declared write that may get one. The table of an Apply has those that an
 // Apply without faults makes. They do not end the windows of ApplyRows().

@@ -300,6 +300,8 @@ class TableBuilder {
     const std::vector<KnownWindow>& windows = ConcessionsOf(table_.design()).windows;
     used_.Use(ScenariosOfAnApply(ConcessionsOf(table_.design())));
     WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
+    for (std::string& note : DifferencesFromThePage(ConcessionsOf(table_.design())))
+      section.add_conditions(std::move(note));
     std::vector<RowSpec> rows = ApplyRows(ConcessionsOf(table_.design()));
     for (const Recoveries* plain : used_.Use(PlainScenarios()))
       InsertDerivedRows(plain->graph(), rows);
