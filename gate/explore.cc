@@ -70,6 +70,33 @@ struct Crew {
   SharedFlags must_stop{1};
 };
 
+// Returns the states after which `scenario` counts as growing without end, or nullopt for no limit.
+std::optional<uint64_t> GrowthLimitOf(const model::LoadedScenario& scenario,
+                                      const model::CheckOptions& options) {
+  constexpr uint64_t kFactor = 10;
+  constexpr uint64_t kSlack = 10'000;
+  if (options.states_max || std::filesystem::path(scenario.path).is_absolute()) return std::nullopt;
+  const std::optional<uint64_t> recorded = RecordedStatesOf(scenario.name);
+  if (!recorded) return std::nullopt;
+  const uint64_t limit = kFactor * *recorded + kSlack;
+  return limit < model::BoundsOf(scenario, options).states_max ? std::optional(limit)
+                                                               : std::nullopt;
+}
+
+// Adds to the report of a search that has reached its state limit why it may not end.
+void ExplainStateLimit(const model::CheckResult& result, bool is_growth_limit,
+                       reports::ScenarioReport& report) {
+  std::string& covers = *report.mutable_covers();
+  if (is_growth_limit) {
+    absl::StrAppend(&covers, ", at many times the ", *RecordedStatesOf(result.scenario),
+                    " states in scenarios/order.txt (--states-max sets another)");
+  }
+  if (!result.loop) return;
+  absl::StrAppend(
+      &covers, "; its longest run repeats this loop ", result.loop->rounds,
+      " times, and each round leaves a new state: ", absl::StrJoin(result.loop->steps, ", "));
+}
+
 // Runs in the child: explores and returns the report's bytes.
 std::string ExploreOne(const ExploreRequest& request, size_t index, Position position, Crew& crew) {
   const model::LoadedScenario& scenario = request.scenarios[index];
@@ -91,6 +118,9 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, Position pos
     Announce(request, scenario.name, property);
   };
   options.caches = crew.caches;
+  const std::optional<uint64_t> growth_limit =
+      request.limits_growth ? GrowthLimitOf(scenario, options) : std::nullopt;
+  if (growth_limit) options.states_max = growth_limit;
   model::TableObservations observations;
   const std::clock_t began = std::clock();
   const absl::StatusOr<model::CheckResult> result =
@@ -102,6 +132,8 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, Position pos
   if (result.ok()) {
     for (const model::Violation& violation : result->violations)
       options.on_violation(violation.property);
+    if (request.shows_loops && result->ended == engine::Ended::kStates)
+      ExplainStateLimit(*result, growth_limit.has_value(), report);
     report.set_work(1 + ((std::clock() - began) * 1000 / CLOCKS_PER_SEC));
   }
   report.set_table_observations(observations.SerializeAsString());
@@ -191,7 +223,9 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
   Crew crew(scenarios.size());
   const std::vector<size_t> by_size =
-      BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst : SizeOrder::kLargestFirst);
+      request.by_rank ? ByRank(scenarios)
+                      : BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst
+                                                              : SizeOrder::kLargestFirst);
   std::vector<size_t> by_start = request.stops_after ? by_size : BySimilarity(scenarios);
   std::stable_partition(by_start.begin(), by_start.end(), [&](size_t index) {
     return request.first.contains(scenarios[index].name);

@@ -38,6 +38,11 @@ struct ExploreRequest {
   // By model::Property: those whose violation standard error has had. Copies share them.
   std::shared_ptr<SharedFlags> announced =
       std::make_shared<SharedFlags>(model::Properties().size());
+  // With `stops_after`: take the scenarios in the order of ByRank(), and not of their size.
+  bool by_rank = false;
+  // Without a state limit in `options`: stop a scenario that has many times its recorded states.
+  bool limits_growth = false;
+  bool shows_loops = false;         // Say what a scenario repeats if it reaches a state limit.
   std::string units = "scenarios";  // In the log of the progress.
   bool observe_table = false;       // Fill ScenarioReport::table_observations.
 

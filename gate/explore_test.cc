@@ -105,6 +105,29 @@ TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{2, 1, 0}));
 }
 
+TEST(ScenariosTest, TheRankPrefersWhatNoEarlierScenarioReaches) {
+  const TemporaryRoot tree("rank");
+  for (const char* name : {"a", "b", "c", "new"}) tree.Add(name, "family: SCHEMA\n");
+  reports::GateReport report;
+  const auto add = [&](const char* name, uint64_t ms, std::vector<std::string> rules) {
+    reports::ScenarioReport& scenario = *report.add_scenarios();
+    scenario.set_scenario(name);
+    scenario.set_work(ms);
+    scenario.set_states(ms / 10);
+    for (const std::string& rule : rules) {
+      scenario.add_rules()->set_name(rule);
+      scenario.mutable_rules()->rbegin()->set_times(1);
+    }
+  };
+  add("a", 20, {"x", "y"});
+  add("b", 10, {"x", "y"});
+  add("c", 900, {"x", "z"});
+  ASSERT_TRUE(base::WriteFile(OrderPath(), OrderText(report)).ok());
+  EXPECT_EQ(ByRank(*ScenariosNamed({})), (std::vector<size_t>{3, 1, 2, 0}));
+  EXPECT_EQ(RecordedStatesOf("c"), 90u);
+  EXPECT_EQ(RecordedStatesOf("new"), std::nullopt);
+}
+
 TEST(ExploringTest, SmallScenariosThatBeginAlikeStartTogether) {
   const TemporaryRoot tree("similar");
   for (const char* name : {"a", "c", "e"}) tree.Add(name, "family: SCHEMA\n");

@@ -100,7 +100,8 @@ void AddCoverage(reports::GateReport& report) {
 // Lists the checks of a full gate that the run has not made.
 void AddChecksLeftOut(reports::GateReport& report) {
   report.clear_checks_left_out();
-  if (report.filtered() || report.quick()) report.add_checks_left_out("the regressions");
+  if (report.filtered() || report.quick() || report.regressions_skipped() > 0)
+    report.add_checks_left_out("the regressions");
   if (!report.whole()) report.add_checks_left_out("the durable-write table");
   if (!report.whole()) report.add_checks_left_out("the generated pages");
   if (!report.whole()) report.add_checks_left_out("coverage");
@@ -164,7 +165,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   AddCoverage(report);
   AddChecksLeftOut(report);
   const int code = Conclude(report);
-  const std::string order_text = OrderText(report);
+  const std::string order_text = options.writes_order ? OrderText(report) : "";
   for (reports::ScenarioReport& scenario : *report.mutable_scenarios()) scenario.clear_work();
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;

@@ -91,6 +91,8 @@ bool FindsHarm(ExploreRequest request, const std::set<std::string>& names, uint6
   request.options.merge_checks_max = 0;
   request.units = "scenarios in the search for a harm";
   request.observe_table = false;
+  request.by_rank = false;
+  request.shows_loops = false;
   request.on_report = nullptr;
   request.stops_after = [states = uint64_t{0}](const reports::ScenarioReport& scenario) mutable {
     states += scenario.states();

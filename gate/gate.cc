@@ -17,6 +17,7 @@
 #include "gate/follow_up.h"
 #include "gate/order.h"
 #include "gate/regressions.h"
+#include "gate/shallow.h"
 #include "gate/swarm.h"
 #include "gate/workers.h"
 #include "model/catalog/assumptions.h"
@@ -37,9 +38,8 @@ constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
-// States per scenario. See docs/gate/reference.md#the-quick-gate for the bugs that this budget
-// finds.
-constexpr uint64_t kQuickStates = 280;
+// With fewer scenarios, the full search reaches each of them soon enough.
+constexpr size_t kShallowScenariosMin = 10;
 
 // See docs/gate/reference.md#searching-without-a-fault-bound for why some scenarios exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
@@ -181,6 +181,10 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   report.set_filtered(scope == Scope::kSelection || scope == Scope::kSwarm);
   report.set_whole(scope == Scope::kFull);
   request.observe_table = report.whole();
+  request.by_rank = options.fail_fast && options.quick;
+  // Other bounds and designs have other sizes than the recorded ones.
+  request.limits_growth = !options.faults_max && !AltersTheModel(options) && !options.write_sizes;
+  request.shows_loops = !options.exhaustive;
   if (options.fail_fast) {
     request.stops_after = [](const reports::ScenarioReport& one) {
       return !one.violations().empty();
@@ -260,6 +264,19 @@ reports::CanaryReport RunCanary() {
   return canary;
 }
 
+bool StartsShallowly(const GateOptions& options, const ExploreRequest& request) {
+  const bool has_own_bounds = !options.quick && !options.exhaustive && !options.faults_max;
+  return options.fail_fast && has_own_bounds && request.scenarios.size() >= kShallowScenariosMin;
+}
+
+void SearchInFull(const GateOptions& options, const ExploreRequest& request,
+                  reports::GateReport& report) {
+  ReplayRegressions(request, report);
+  if (options.fail_fast && reports::CountRegressions(report, reports::kViolated) > 0) return;
+  for (reports::ScenarioReport& scenario : ExploreAll(request))
+    *report.add_scenarios() = std::move(scenario);
+}
+
 void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
                       reports::GateReport& report) {
   if (options.verbose) {
@@ -269,10 +286,8 @@ void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
       std::fflush(stdout);
     };
   }
-  if (!options.fail_fast || reports::CountRegressions(report, reports::kViolated) == 0) {
-    for (reports::ScenarioReport& scenario : ExploreAll(request))
-      *report.add_scenarios() = std::move(scenario);
-  }
+  if (!StartsShallowly(options, request) || !SearchShallowly(request, report))
+    SearchInFull(options, request, report);
   // Any other search has gone on after its violations, as far as a further one would.
   if ((options.fail_fast || options.quick) && !request.IsInterrupted())
     SearchForHarm(request, report);
@@ -290,8 +305,8 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   RETURN_IF_ERROR(CheckGateFiles(options));
   request.deadline = absl::Now() + options.time_budget;
   request.interrupted = base::InstallInterruptHandler();
-  ReplayRegressions(request, report);
   if (options.swarm) {
+    ReplayRegressions(request, report);
     *report.add_scenarios() = RunSwarm(PlanSwarm(options, shard), request);
   } else {
     ExploreScenarios(options, request, report);

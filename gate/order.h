@@ -2,7 +2,8 @@
 // scenario's size is its CPU time in milliseconds. The sizes are checked in, so that all runs agree
 // on both.
 //
-// Neither changes a verdict, so the file need not be up to date.
+// Neither changes a verdict, so the file need not be up to date. The file also has each scenario's
+// states, and the gate stops a search that has many times as many.
 
 #ifndef GATE_ORDER_H_
 #define GATE_ORDER_H_
@@ -26,8 +27,12 @@ std::vector<size_t> BytesOf(const std::vector<std::string>& names);
 // The size of the durable-write table's check, which the last shard of a full gate makes.
 inline constexpr uint64_t kSizeOfTheTable = 24'000;
 
-// Returns the contents for that file: a line "NAME SIZE" for each scenario of `report`, by name.
+// Returns the contents for that file: a line "NAME SIZE STATES RANK" for each scenario of `report`,
+// by name.
 std::string OrderText(const reports::GateReport& report);
+
+// Returns the states of the scenario's full search, or nullopt if the file does not have them.
+std::optional<uint64_t> RecordedStatesOf(const std::string& name);
 
 enum class SizeOrder {
   kSmallestFirst,  // Finds most bugs early.
@@ -38,6 +43,10 @@ enum class SizeOrder {
 // as new ones, come first in either order.
 std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
                            SizeOrder size_order);
+
+// Returns the indices of `scenarios` by their rank in that file (ranking.h). Unlisted ones come
+// first.
+std::vector<size_t> ByRank(const std::vector<model::LoadedScenario>& scenarios);
 
 // Returns the indices of `scenarios` in the order in which to start them, if all are explored.
 // Large and unlisted ones come first, as in kLargestFirst. The others are grouped by how they

@@ -41,7 +41,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                   "Run only shard K of N; combine the --json files with `stopgap merge`");
   command
       .AddSwitch("--fail-fast", options.fail_fast,
-                 "Stop at the first violation, after a brief search for a graver one")
+                 "Search all scenarios shallowly first, and stop at the first violation, after a "
+                 "brief search for a graver one")
       .Excludes("--shard");
   command.AddSwitch(
       "--verbose", options.verbose,

@@ -160,8 +160,8 @@ absl::string_view TextOfRisk(Risk risk) {
 
 }  // namespace
 
-std::string RiskText(const PropertyInfo& info) {
-  return absl::StrCat(info.may_stop_sql ? "running SQL may be stopped, or " : "",
+std::string RiskText(const PropertyInfo& info, bool apply_is_open) {
+  return absl::StrCat(info.may_stop_sql && apply_is_open ? "running SQL may be stopped, or " : "",
                       TextOfRisk(info.risk));
 }
 

@@ -130,8 +130,8 @@ inline constexpr char kEditedStatesFollowTheRules[] = "edited-states-follow-the-
 
 absl::string_view LevelName(Level level);
 absl::string_view PropertyKindName(PropertyKind kind);
-// Says what a violation of the property may lead to.
-std::string RiskText(const PropertyInfo& info);
+// Says what a violation of the property may lead to. Only an open Apply has SQL to stop.
+std::string RiskText(const PropertyInfo& info, bool apply_is_open = true);
 
 // How the code departs from a convention.
 struct Deviation {

@@ -15,6 +15,7 @@
 #include "engine/exploration.h"
 #include "model/judge/excuses.h"
 #include "model/search/coverage.h"
+#include "model/search/growth.h"
 #include "model/search/replay.h"
 #include "model/search/workbench.h"
 
@@ -53,6 +54,8 @@ struct CheckResult {
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
   Scenario::Combine combine = Scenario::EVERYWHERE;
   engine::Statistics statistics;
+  // If the state limit has ended the search: what its longest run repeats.
+  std::optional<RepeatedSteps> loop;
   uint64_t merge_checks = 0;       // Merged states verified.
   uint64_t ends_not_compared = 0;  // See EndComparison::Kind::kNotComparable.
   uint32_t longest_recovery_steps = 0;

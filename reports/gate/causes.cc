@@ -438,6 +438,25 @@ class Gatherer {
   std::map<std::string, size_t> by_source_;
 };
 
+// Whether a resource has the claim or the record of an Apply just before or after the step at `at`.
+bool HasOpenApply(const engine::Timeline& timeline, const std::optional<Position>& at) {
+  std::set<std::string> open;  // The subjects of model/passes/facts.h.
+  const auto follow = [&](const auto& facts) {
+    for (const engine::Fact& fact : facts) {
+      const bool is_record = fact.of().starts_with("proof") || fact.of().starts_with("unresolved");
+      const bool is_claim = fact.of().starts_with("claim") && fact.is().starts_with("Apply");
+      open.erase(fact.of());
+      if (is_claim || (is_record && !fact.is().empty())) open.insert(fact.of());
+    }
+    return !open.empty();
+  };
+  bool was_open = false;
+  bool is_open = follow(timeline.stored());
+  for (int step = 0; step < (at ? at->step + 1 : timeline.steps_size()); ++step)
+    was_open = std::exchange(is_open, follow(timeline.steps(step).stored()));
+  return was_open || is_open;
+}
+
 }  // namespace
 
 std::string TitleOfViolation(absl::string_view message) {
@@ -493,7 +512,7 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
   *cause.mutable_timeline() = timeline;
   AssignRoles(property, *cause.mutable_timeline());
   if (info.level != model::Level::kGuarantee) {
-    cause.set_risk(model::RiskText(info));
+    cause.set_risk(model::RiskText(info, HasOpenApply(timeline, reported)));
     return cause;
   }
   for (const model::guarantees::Guarantee& guarantee : model::guarantees::Guarantees()) {

@@ -29,5 +29,20 @@ TEST(CauseOfTest, NamesTheFirstSignAndTheWriteBeforeTheCrash) {
   EXPECT_EQ(sources, (std::vector<std::string>{"discard.cc:2", "receipt.cc:1"}));
 }
 
+TEST(CauseOfTest, OnlyAnOpenApplyHasSqlThatMayBeStopped) {
+  const auto may_stop_sql = [](const std::string& facts_of_first_step) {
+    engine::Timeline timeline;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(
+        "stored { of: 'claim' is: 'Apply, its Job is recorded' } steps {" + facts_of_first_step +
+            "} steps { violations { property: 'writes-match-their-sources' event: -1 } }",
+        &timeline));
+    return CauseOf("writes-match-their-sources", "wrong", timeline).risk().contains("running SQL");
+  };
+  EXPECT_TRUE(may_stop_sql(""));
+  EXPECT_TRUE(may_stop_sql("stored { of: 'claim' } stored { of: 'proof' is: 'pending' }"));
+  EXPECT_FALSE(may_stop_sql("stored { of: 'claim' }"));
+  EXPECT_FALSE(may_stop_sql("stored { of: 'claim' is: 'Plan, nothing dispatched' }"));
+}
+
 }  // namespace
 }  // namespace reports

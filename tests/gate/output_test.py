@@ -207,6 +207,35 @@ def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
     assert [result["level"] for result in results] == ["warning"]
 
 
+def test_fail_fast_finds_a_bug_before_the_regressions_and_any_full_search(gate):
+    gate.report(1, "gate --fail-fast --exchange mark,create --json r.json")
+    report = json.loads((gate.directory / "r.json").read_text())["gate"]
+    assert report["skipped"] > 500
+    assert {one["covers"] for one in report["scenarios"]} <= {"stopped at the first violation"}
+    assert all(one["violations"] for one in report["scenarios"])
+
+
+@pytest.mark.nightly
+def test_the_shallow_round_changes_no_passing_report(gate):
+    selection = "*-known-error"
+    printed = gate.report(0, f"gate {selection}")
+    assert int(re.search(r"searched: +(\d+) scenarios", printed)[1]) >= 10
+    assert gate.report(0, f"gate --fail-fast {selection}") == printed
+
+
+@pytest.mark.nightly
+def test_a_scenario_that_outgrows_its_recorded_size_is_named(gate):
+    name = "schema-from-start-disturbed"
+    shutil.copy(next(TREE.glob(f"scenarios/*/{name}.textproto")),
+                gate.directory / "scenarios/dispatch")
+    (gate.directory / "scenarios/order.txt").write_text(f"{name} 1 7 1\n")
+    printed = " ".join(gate.report(3, f"gate {name}", gate.directory).split())
+    assert f"{name}: state limit reached, at many times the 7 states" in printed
+    printed = " ".join(gate.report(3, f"gate {name} --states-max 100", gate.directory).split())
+    assert f"{name}: state limit reached" in printed
+    assert "many times" not in printed
+
+
 def test_a_broken_invariant_says_that_no_harm_was_found(gate):
     printed = gate.report(1, "gate --fail-fast --faults-max 1 --exchange mark,create schema-always")
     assert re.search("VIOLATED +1 invariant; no harm was found within the search", printed)

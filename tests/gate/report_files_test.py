@@ -109,7 +109,7 @@ class TestInterrupt:
     def test_reports_partial_results(self, gate_program, directory):
         import junitparser
 
-        # With --fail-fast the smallest scenario comes first, so its result is there soon.
+        # With --fail-fast a shallow search comes first, so a result is there soon.
         with running(
                 [gate_program, "gate", "--junit", "gate.xml", "--verbose", "--fail-fast"],
                 cwd=directory, env=dict(os.environ, STOPGAP_ROOT=TREE), text=True,
