@@ -210,6 +210,10 @@ bool AwaitsItsFinalizer(const CheckContext& context) {
   if (!HasSeenTheResource(context)) return true;  // A user may have removed it during a pause.
   const ResourceView resource = context.Resource();
   if (resource.key == nullptr || HasOperatorFinalizer(resource)) return false;
+  // show-a-stall: the write that would restore it may be the one that is rejected.
+  const bool shows_a_stall = context.write.writes == Write::kWaitingShown &&
+                             IsTrue(ConditionsOf(context.after), api::condition::kStalled);
+  if (shows_a_stall) return true;
   // The API server accepts no new finalizer once a deletion has begun (deletion-is-not-forced), and
   // a pending release has a pass of its own (release-what-is-owed-first).
   const bool is_about_the_lease = context.write.request.key.kind == api::Kind::kLease ||
@@ -243,7 +247,8 @@ std::vector<PropertyInfo> DispatchInvariants() {
        .definition = "The operator works on a claim or a proof only under the finalizer, so that "
                      "the resource cannot disappear while its Job runs.",
        .check = "After every write. If a user removes the finalizer, only a pending Lease release "
-                "precedes its restoration. Once the deletion has begun, it cannot be restored "
+                "or `Stalled` precedes its restoration. Once the deletion has begun, it cannot be "
+                "restored "
                 "(deletion-is-not-forced).",
        .at_write = {FinalizerStays}},
       {.name = "snapshot-before-job",
