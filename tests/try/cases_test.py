@@ -33,12 +33,19 @@ def each_of(cases):
 
 
 each_case = each_of(table.CASES)
-# These take more than twenty runs each, so only the nightly tests have them.
-SLOW = {"claim-idle", "claim-mounted", "cron-suspended", "fine-any-primary", "fine-apply",
-        "fine-backoff", "fine-choice", "fine-deadlines", "fine-exit", "fine-expiry",
-        "fine-heartbeat", "fine-history", "fine-holder", "fine-version", "half-failover",
-        "half-scaled", "late-delete", "namespace-stuck", "partial-group", "replaces-after-rollback",
-        "two-down", "upgrade-outage"}
+# The full tier has a controller for each kind of fault and for each requirement, in both forms.
+# The nightly tests have all.
+SAMPLE = set("""
+    abandons-claim annotation-dropped calls-lost-pod claim-names-pod conflict-dropped counts-twice
+    crash-loop deadline-is-final deposed-leader error-is-absence extends-expiry failure-unseen
+    fenced-primary fine-counter fine-order fine-time folder-twice gone-is-done ignores-edit
+    ignores-tombstone job-twice lease-abandoned leaves-child logs-and-forgets marks-late
+    missing-verb not-imitated overwrites-lists own-write-cache password-emptied postpones-rotation
+    racks-at-once read-error ready-but-failed real-time renames-migration response-fails
+    retries-run-out rollback-ignored rolls-deployment rolls-past-unready secret-goes-first
+    stamps-jobs standby-works stays-read-only targets-dropped ticks-twice update-forgets-field
+    upgrade-renames volume-recreated wipes-claims wrong-lifetime
+""".split())
 
 
 def deny_ptrace():
@@ -118,9 +125,13 @@ def reports(tmp_path_factory):
     return tmp_path_factory.mktemp("case")
 
 
-@each_of(case for case in table.CASES if case.name.removesuffix("-fixed") not in SLOW)
+@each_of(case for case in table.CASES if case.name.removesuffix("-fixed") in SAMPLE)
 def test_case(try_program, case, reports):
     check_case(try_program, narrowed(case), reports)
+
+
+def test_the_sample_names_only_cases():
+    assert SAMPLE <= {case.name for case in table.CASES}
 
 
 def test_a_fault_without_a_write_is_drawn_where_it_acts(try_program, reports):
@@ -187,6 +198,12 @@ def test_a_pod_that_the_controller_deletes_is_no_part_of_a_rollout(try_program, 
     _, result = run_case(try_program, table.Case("two-bugs", settings, finding="two"), reports)
     assert sorted(bug["title"] for bug in result["causes"]) == [
         "Pod shop/db-0 is deleted needlessly", "StatefulSet shop/db has its Pods rolled needlessly"]
+
+
+@pytest.mark.nightly(stage="try")
+@each_of(case for case in table.CASES if case.name.removesuffix("-fixed") not in SAMPLE)
+def test_other_case(try_program, case, reports):
+    check_case(try_program, narrowed(case), reports)
 
 
 @pytest.mark.nightly(stage="try")
