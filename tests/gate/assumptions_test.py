@@ -144,6 +144,7 @@ def test_a_restore_and_a_deletion_do_not_count_as_a_forced_deletion(gate):
     assert re.search("dropped: +deletion-is-not", gate.run(0, "gate", "own.textproto"))
 
 
+@pytest.mark.nightly(stage="assumptions")
 @pytest.mark.parametrize("name, properties", VIOLATES.items(), ids=list(VIOLATES))
 def test_each_has_a_replayable_counterexample(gate, name, properties):
     printed = gate.run(1, "gate", "--drop-assumption", name, "--json=json",

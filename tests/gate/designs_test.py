@@ -145,6 +145,7 @@ def test_only_the_current_design_finishes_a_run_across_a_new_binding(gate):
         assert "finish-a-run-before-the-upgrade" not in rules
 
 
+@pytest.mark.nightly(stage="designs")
 def test_only_the_current_design_waits_for_the_statement_of_a_killed_executor(gate):
     for scenario in ["schema-orphan-replanned", "migration-orphan-undone",
                      "schema-orphan-neighbour"]:

@@ -15,7 +15,7 @@ def stopgap(stopgap_program, gate_program, directory):
 
 @pytest.mark.parametrize("page, exit_codes", [
     ("tutorial", [0, 0, 1, 1, 0]),
-    ("pull-request", [0, 0, 0, 0, 0, 0]),
+    pytest.param("pull-request", [0, 0, 0, 0, 0, 0], marks=pytest.mark.nightly),
 ])
 def test_the_gate_prints_what_the_page_shows(stopgap, page, exit_codes):
     guides.follow(f"docs/gate/{page}.md", stopgap, exit_codes)

@@ -131,6 +131,7 @@ def assert_same(pairs):
     assert not found, "\n".join(sorted(found))
 
 
+@pytest.mark.nightly
 def test_the_objects_of_the_scenarios_are_stored_unchanged(stored_objects):
     stored = run([stored_objects, TREE / "scenarios"])
     assert {one["kind"] for one in stored} == KINDS

@@ -168,6 +168,7 @@ def test_quick_counts_the_regressions_that_it_leaves_out(gate):
     assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions", printed)
 
 
+@pytest.mark.nightly
 def test_a_failed_regression_is_reported_like_any_violation(gate):
     plant_regression(gate)
     printed = gate.report(1, "gate --fail-fast --sarif r.sarif --junit r.xml", gate.directory)

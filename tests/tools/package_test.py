@@ -25,6 +25,7 @@ def root(module_directory, static_stopgap, static_gate, static_try, static_trace
     return module_directory
 
 
+@pytest.mark.nightly
 def test_the_gate_runs_without_root(root, directory):
     directory.chmod(0o777)
     for arguments, expected in (

@@ -39,6 +39,7 @@ def stopgap(try_program, directory):
 
 
 class TestDependency:
+    @pytest.mark.nightly(stage="try")
     def test_keeps_its_data_without_a_dump(self, stopgap):
         settings = {"dependency": f"exec {PROGRAM} server"}
         output = stopgap(0, "try", "needs_its_data", settings)
@@ -80,6 +81,7 @@ class TestPostgres:
         Program(try_program, directory).report(
             0, f"try --example migration-fixed --faults {faults} --parallel 1")
 
+    @pytest.mark.nightly(stage="try")
     def test_times_gaps_salts_and_locks_are_no_finding(self, stopgap):
         output = stopgap(0, "try", "repeats_harmlessly", postgres(setup="""
             CREATE USER app;
@@ -91,6 +93,7 @@ class TestPostgres:
         assert "WARNING" not in output
         assert "`at-most-once` sees no SQL" in output
 
+    @pytest.mark.nightly(stage="try")
     @pytest.mark.parametrize(("mistake", "fault", "trigger"), [
         ("absent", "failed-read", '"SQL SELECT FROM invoices WHERE amount = ?" fails once'),
         ("done", "rejected-write", '"SQL INSERT INTO invoices VALUES (?)" fails once'),
@@ -100,6 +103,7 @@ class TestPostgres:
         assert trigger in " ".join(stopgap(1, "try", "books_once", settings, mistake).split())
         stopgap(0, "try", "books_once", settings)
 
+    @pytest.mark.nightly(stage="try")
     @pytest.mark.parametrize("first", [
         "SELECT", pytest.param("SET synchronous_commit = off", marks=pytest.mark.nightly)])
     def test_a_crash_follows_each_commit(self, stopgap, first):
@@ -108,6 +112,7 @@ class TestPostgres:
         assert 'crashes after "CREATE SCHEMA in the database"' in output
         assert "0 of 0" not in output
 
+    @pytest.mark.nightly(stage="try")
     @pytest.mark.parametrize(("form", "code"), [
         ("faulty", 1), pytest.param("fixed", 0, marks=pytest.mark.nightly)])
     def test_a_crash_follows_the_commit_of_a_mere_timestamp(self, stopgap, form, code):
@@ -119,6 +124,7 @@ class TestPostgres:
         settings = postgres(setup=SCHEDULE) | {"upgrade-from": f"{PROGRAM} claims_by_time"}
         assert "Missing external entry" in stopgap(1, "try", "claims_by_time", settings, "fixed")
 
+    @pytest.mark.nightly(stage="try")
     def test_the_same_sql_may_have_another_effect(self, stopgap, try_program, directory):
         assert "volumes.rows" in stopgap(1, "try", "leaks_reference", postgres(setup="""
             CREATE SCHEMA a; CREATE TABLE a.volumes AS SELECT 0 AS users;
@@ -129,6 +135,7 @@ class TestPostgres:
         assert "reproduced exactly" in Program(try_program, CASES).run(
             1, "replay", schedule, "--trust")
 
+    @pytest.mark.nightly(stage="try")
     def test_the_report_says_that_nothing_was_predicted(self, stopgap, directory):
         settings = postgres(setup=SCHEDULE) | {"invariant": ["App: true"]}
         stopgap(0, "try", "claims_by_time", settings, "fixed")
@@ -156,6 +163,7 @@ class TestPostgres:
         assert "does not match" in stopgap(1, "try", "sets_password", settings, form)
         stopgap(0, "try", "sets_password", settings | {"faults": ["default"]}, form, "fixed")
 
+    @pytest.mark.nightly(stage="try")
     def test_a_login_needs_the_given_password_and_port(self, stopgap):
         def logs_in_with(password):
             script = (f"psql postgresql://admin:{password}@db.example.com:6432/postgres -c SELECT "
@@ -195,6 +203,7 @@ class TestPostgres:
             setup="ALTER SYSTEM SET shared_preload_libraries = absent"))
         assert re.search(r'(?s)PostgreSQL exited with code 1:.*"absent"', output)
 
+    @pytest.mark.nightly(stage="try")
     def test_a_server_that_dies_in_a_recovery_is_no_bug(self, stopgap):
         output = stopgap(3, "try", "kills_server", postgres())
         assert "PostgreSQL exited with code" in output
@@ -226,12 +235,14 @@ class TestRestApi:
         assert re.search(r"(?s)UNCONFIRMED 1.*identical POST /users twice. What does the real API"
                          r".*`confirmed:\s+\[POST\s+/users]`.*verdict: inconclusive", output)
 
+    @pytest.mark.nightly(stage="try")
     def test_a_new_error_is_a_guess_but_an_injected_one_is_not(self, stopgap):
         settings = {"rest-api": REST_API | {"keys": ["name"]}, "hosts": ["api.example.com"]}
         assert "answered POST /users with 409" in stopgap(3, "try", "adds_user", settings)
         assert "BUG 1  Missing external entry" in stopgap(
             1, "try", "adds_user", settings | {"faults": ["lost-request"]}, "careless")
 
+    @pytest.mark.nightly(stage="try")
     def test_the_stub_script_answers_instead(self, stopgap):
         script = TREE / "try/sandbox/recipes/rest/stub.py"
         settings = {"app-stub": f"{table.PYTHON} {script} 8000", "hosts": ["api.example.com"]}

@@ -52,6 +52,7 @@ def texts(page, selector):
     return [one.text for one in page.find_elements("css selector", selector)]
 
 
+@pytest.mark.nightly
 def test_the_page_opens_at_the_fault_and_shows_both_runs(page):
     reference, failing = texts(page, ".row[aria-selected=true] > *")
     assert (CREATE in reference, "crashes" in reference) == (True, False)

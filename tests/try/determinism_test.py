@@ -110,6 +110,7 @@ def test_kopf(campaign):
         "steps": [{"delete": "Task/default/backup"}]})
 
 
+@pytest.mark.nightly(stage="try")
 def test_node(campaign):
     campaign.check(["/usr/bin/node", STANDALONE / "missed_events.js"],
                    "--faults=disconnected-watch", {"env": ["LISTS_ONCE=1"]})

@@ -60,6 +60,7 @@ def test_a_walk_finds_what_needs_two_faults_and_is_shrunk(stopgap, try_program, 
     assert run(try_program, *replay).returncode == 0
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_seed_selects_the_walks_and_shards_divide_them(
         stopgap, stopgap_program, try_program, tmp_path, monkeypatch):
     settings = table.campaign("counts-errors", TWO_ERRORS, variant="fixed")
@@ -100,6 +101,7 @@ def test_a_deletion_has_a_propagation_policy(stopgap, policy, remains):
     assert stopgap("check", table.campaign("lists-releases", {"steps": steps}))[0] == 0
 
 
+@pytest.mark.nightly(stage="try")
 def test_a_step_upgrades_the_controller(stopgap):
     steps = [{"expect": 'App: object.status.releases == ["old"]'}, {"upgrade": True},
              {"expect": 'App: object.status.releases == ["old", "new"]'}]

@@ -223,6 +223,7 @@ class TestReports:
         for text in (summary, done.stdout):
             assert not re.search(r"(?m)\x1b|^\s*::warning|##\[", text)
 
+    @pytest.mark.nightly(stage="try")
     def test_places_are_named_from_the_root_of_the_repository(self, real, directory):
         module = directory / "my operator"
         shutil.copytree(TREE / "examples/controllers", module)
@@ -275,6 +276,7 @@ class TestHelm:
         run_shard(2)
         assert "manifests" in scripted.run(2, "merge", "1.json", "2.json")
 
+    @pytest.mark.nightly(stage="try")
     def test_a_controller_gets_the_same_password_on_each_machine(self, real, directory):
         def password(machine):
             done = real.call("check", "--horizon=1s", "--", "sh", "-c",

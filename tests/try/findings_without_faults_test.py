@@ -37,6 +37,7 @@ def use(directory):
         directory, *table.campaign(*settings, **form))
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_gravest_leftover_leads(stopgap, use):
     use("leaves-child", table.DELETE)
     output = stopgap(0, "check")
@@ -59,6 +60,7 @@ def test_an_edit_of_a_child_does_not_hide_a_leftover(stopgap, use):
     assert "ConfigMap shop/main remains after the deletion" in stopgap(0, "check")
 
 
+@pytest.mark.nightly(stage="try")
 def test_a_stuck_deletion_can_be_accepted(stopgap, use, directory):
     use("blocks-namespace", NO_NAMESPACE, table.only("crash"))
     output = stopgap(1, "check")

@@ -81,10 +81,12 @@ def test_a_finding_reads_as_in_the_guide(stopgap):
     guides.follow("docs/try/findings.md", stopgap, [1, 1, 0])
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_guide_makes_the_reference_run_work(stopgap, project):
     guides.follow("docs/try/project.md", stopgap, [0, 0])
 
 
+@pytest.mark.nightly(stage="try")
 @pytest.mark.installs("postgres")
 def test_the_guide_adds_postgres(stopgap, project):
     guides.follow("docs/try/applications.md", stopgap, [3, 0, 0, 0, 1], only="^(?!.*--example)")

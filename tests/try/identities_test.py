@@ -91,6 +91,7 @@ def stopgap(sandbox, try_program, directory):
     return run
 
 
+@pytest.mark.nightly(stage="try")
 @pytest.mark.parametrize("controllers", [{}, {"cluster-controllers": ["real"]}],
                          ids=["imitated", "real"])
 def test_admission_sees_the_usual_users_and_groups(stopgap, controllers):
@@ -104,17 +105,20 @@ def test_admission_tells_the_controller_from_the_job_controller(stopgap):
     assert "expiry" not in output, "without a Pod, the controller reviews no token"
 
 
+@pytest.mark.nightly(stage="try")
 def test_a_token_review_adds_the_limits_of_tokens_to_the_report(stopgap, directory):
     output = stopgap(0, "try", "--max-runs=1", "--parallel=1", "--json=report.json")
     assert "not imitated: 2 features, such as the expiry and renewal of a Pod's token" in output
     assert "UID and extra fields in admission" in (directory / "report.json").read_text()
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_token_of_another_pod_is_no_finding(stopgap):
     output = stopgap(0, "try", "--faults=crash,downtime,lost-request,failed-job", "--parallel=1")
     assert "warning" not in output.lower(), output
 
 
+@pytest.mark.nightly(stage="try")
 def test_two_campaigns_with_tokens_give_equal_reports(stopgap, directory):
     reports = []
     for _ in range(2):

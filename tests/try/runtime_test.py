@@ -156,6 +156,7 @@ def test_credentials_stay_covered_if_the_home_is_the_project(user):
         "read shared/marker"}
 
 
+@pytest.mark.nightly(stage="try")
 def test_without_overlayfs_the_project_only_takes_new_files(user):
     attempts = ["read project/new", "write project/new", "write project/stopgap.yaml"]
     assert user.reached(attempts) == set(attempts[1:])
@@ -182,6 +183,7 @@ def test_a_volume_may_be_in_a_system_directory(user):
     assert "has new" in user.stopgap(2, "check")
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_controller_runs_from_its_image(user):
     settings = {"processes": [{"command": ["/manager"]}],
                 "images": {"operator": {"directory": f"{user.installation.root}/image"}}}

@@ -92,9 +92,11 @@ def try_controller(try_program, command, workload, **variables):
 
 def in_both_tiers(name, example, faults):
     """Both forms of a controller run in one worker, whose sandbox remembers the responses."""
+    nightly = pytest.mark.nightly(stage="try")
+    starts_slowly = name == "left-behind"
     return [pytest.param(example._replace(workload={**example.workload, "faults": faults}),
-                         id=name, marks=pytest.mark.xdist_group(name)),
-            pytest.param(example, id=f"{name}-all-faults", marks=pytest.mark.nightly(stage="try"))]
+                         id=name, marks=nightly if starts_slowly else pytest.mark.xdist_group(name)),
+            pytest.param(example, id=f"{name}-all-faults", marks=nightly)]
 
 
 def examples():

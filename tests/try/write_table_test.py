@@ -97,6 +97,7 @@ def test_a_row_has_the_command_that_replays_it(written):
     assert "restarts" in output and ROWS.splitlines()[1] in output
 
 
+@pytest.mark.nightly(stage="try")
 def test_a_formatter_another_message_and_another_seed_change_nothing(gated):
     text = gated.file.read_text().replace(" | ", "   | ").replace("\n", "\r\n")
     gated.file.write_bytes(text.encode("utf-8-sig"))
