@@ -66,6 +66,12 @@ constexpr auto kChecks = std::to_array<Check>({
      .oracle = OracleKind::kProgress,
      .title = "writes after losing its leader election lock$detail",
      .meaning = "A process still writes long after it has lost its leader election lock."},
+    {.kind = CheckKind::kPanic,
+     .name = "panic",
+     .oracle = OracleKind::kProgress,
+     .title = "panics$detail",
+     .meaning = "A step, a derived edit or the deletion of a child makes a working controller "
+                "panic, even if it recovers from that."},
     {.kind = CheckKind::kCrashLoop,
      .name = "crash-loop",
      .oracle = OracleKind::kProgress,
@@ -92,6 +98,11 @@ constexpr auto kChecks = std::to_array<Check>({
      .title = "$field follows the step only after a restart$detail",
      .meaning = "Without any fault, the controller completes a step only after a restart. "
                 "Waiting longer does not help."},
+    {.kind = CheckKind::kIgnoredStep,
+     .name = "ignored-step",
+     .oracle = OracleKind::kProgress,
+     .title = "$field does not follow the step$detail",
+     .meaning = "After the deletion of one child, a later step has no effect on the others."},
     {.kind = CheckKind::kTerminating,
      .name = "terminating",
      .oracle = OracleKind::kState,
@@ -250,6 +261,12 @@ constexpr auto kChecks = std::to_array<Check>({
      .title = "$field is replaced without a lock$detail",
      .meaning = "A patch without a resourceVersion replaces the finalizers of an object, or a list "
                 "outside the status of an object that the controller has not created."},
+    {.kind = CheckKind::kSuccessInRollout,
+     .name = "success-in-rollout",
+     .oracle = OracleKind::kConventions,
+     .title = "reports success before its rollout has ended$detail",
+     .meaning = "A sample newly reports success after an edit, while a Pod that the edit replaces "
+                "still runs. The condition `Available` may do so."},
     {.kind = CheckKind::kBlocked,
      .name = "blocked",
      .oracle = OracleKind::kProgress,

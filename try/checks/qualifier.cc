@@ -62,6 +62,11 @@ constexpr auto kQualifiers = std::to_array<QualifierDefinition>({
     {Qualifier::kMoved, "moved",
      "A `failover` has only moved a role to another Pod. For example, `db-1` has the label that "
      "`db-0` has in the reference run."},
+    {Qualifier::kIgnoredEdit, "ignored-edit",
+     "An edit has left a child as it was, although Kubernetes permits the update and the sample "
+     "claims success. Its CRD does not say that the field applies only at creation."},
+    {Qualifier::kImmutable, "immutable",
+     "A derived edit makes the controller update a field that Kubernetes keeps immutable."},
     {Qualifier::kByFault, "by-fault",
      "The fault itself has broken the invariant, or Kubernetes' own reaction to the fault has."},
     {Qualifier::kUndoneStep, "undone-step",

@@ -33,6 +33,9 @@ enum class Qualifier : uint8_t {
   kReordered,
   kFailover,
   kMoved,
+  // From the comparison of an edit with a direct creation.
+  kIgnoredEdit,
+  kImmutable,
   // From the requirements after a fault of Pods or nodes.
   kByFault,
   kUndoneStep,

@@ -31,6 +31,7 @@
 #include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
 #include "try/state/targets.h"
+#include "try/init/namespaces.h"
 
 namespace try_ {
 namespace {
@@ -41,6 +42,7 @@ using config::Sample;
 using config::Survey;
 using config::Words;
 using config::YamlScalar;
+using Changes = std::vector<config::Change>;
 
 // A program or a sample that the user can choose.
 struct Choice {
@@ -190,6 +192,7 @@ struct Attempt {
   std::vector<std::string> expectations = {};  // To confirm. Only on a terminal.
   std::string stub = {};                       // Names a stub that it may lack, and why.
   config::Supplement supplement = {};          // Files that may have what it lacks.
+  std::string bug = {};                        // What a step that breaks the controller does to it.
 
   bool Works() const { return problem.empty() && unproven.empty(); }
   // A greater value has got further.
@@ -201,6 +204,7 @@ struct Setup {
   Survey survey;
   Words paths;  // The user's samples, and then the files that `init` has added.
   Sample sample = {};
+  Changes changes = {};  // None until the sample works.
 };
 
 Words ComplaintsIn(const Reference& reference) {
@@ -239,8 +243,8 @@ std::string CommentText(const std::string& text) {
   return line;
 }
 
-std::string FileText(const Program& program, const Survey& survey, const Sample& sample,
-                     const Attempt& attempt) {
+std::string FileText(const Program& program, const Setup& setup, const Attempt& attempt) {
+  const Survey& survey = setup.survey;
   std::string doubts;
   if (!attempt.problem.empty()) {
     absl::StrAppend(&doubts,
@@ -254,7 +258,7 @@ std::string FileText(const Program& program, const Survey& survey, const Sample&
     absl::StrAppend(&doubts, "  # Uncertain: it may need ", CommentText(attempt.stub), ".\n");
   return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
                       ProcessesText(program, survey), InstallText(survey), "workloads:\n", doubts,
-                      config::WorkloadText(sample, survey));
+                      config::WorkloadText(setup.sample, setup.changes));
 }
 
 // Returns the value of Attempt::has_started.
@@ -276,6 +280,11 @@ void Examine(Trial& trial, const config::Repository& files, const Setup& setup, 
   const RunRecord* run = reference.run;
   ClearProgress();
   attempt.problem = output.ProblemOf(reference);
+  if (reference.broken_step) {
+    attempt.bug = output.LineOfBrokenStep(reference);
+    return;
+  }
+  if (!setup.changes.empty() && !status.ok()) return;
   const bool has_run = run != nullptr && run->end != RunRecord::End::kError;
   if (has_run) attempt.has_started = HasStarted(*run);
   if (has_run && !absl::IsCancelled(status) && !(status.ok() && reference.success.IsProven()))
@@ -307,8 +316,8 @@ absl::StatusOr<std::unique_ptr<Trial>> OpenOnlyWorkload(const std::string& text,
 Attempt RunAttempt(const Program& program, const Setup& setup, const config::Repository& files,
                    const InitOptions& init) {
   const Sample& sample = setup.sample;
-  const std::string text = FileText(program, setup.survey, sample, {});
-  base::Warn("trying " + sample.file);
+  const std::string text = FileText(program, setup, {});
+  if (setup.changes.empty()) base::Warn("trying " + sample.file);
   Attempt attempt;
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
   Tester tester(options);
@@ -367,6 +376,46 @@ Attempt BestAttempt(const Program& program, const config::Repository& files,
   return best;
 }
 
+// Returns why a change must be left out, or "". `before` is the attempt without it.
+std::string WhyOmitted(const Attempt& with_change, const Attempt& before) {
+  if (!with_change.bug.empty())
+    return "BUG: " + CommentText(with_change.bug) + ". `try` reports it with these steps:";
+  if (!with_change.problem.empty()) return "Left out: " + CommentText(with_change.problem);
+  if (before.Works() && !with_change.Works())
+    return "Left out: " + CommentText(with_change.unproven[0]);
+  return "";
+}
+
+// Gives `setup` its changes, and keeps those that work. `attempt` becomes that with all of those.
+void AddChanges(const Program& program, const config::Repository& files, const InitOptions& options,
+                Setup& setup, Attempt& attempt) {
+  const Changes all = config::ChangesFor(setup.sample, setup.survey);
+  setup.changes = all;
+  if (options.no_check) return;
+  for (config::Change& change : setup.changes) change.why_omitted = "Not tried:";
+  if (!attempt.problem.empty()) return;
+  const auto try_with = [&](const Changes& changes) {
+    Setup more = setup;
+    more.changes = changes;
+    const Attempt next = RunAttempt(program, more, files, options);
+    const std::string reason = WhyOmitted(next, attempt);
+    if (reason.empty()) std::tie(setup, attempt) = std::tie(more, next);
+    return reason;
+  };
+  base::Warn("trying the steps");
+  if (try_with(all).empty()) return;
+  for (size_t at = 0; at < all.size() && *base::InstallInterruptHandler() == 0; ++at) {
+    const bool lacks_deletion = all[at].kind == config::Change::Kind::kRecreation &&
+                                !setup.changes[at - 1].why_omitted.empty();
+    if (lacks_deletion) break;
+    Changes changes = setup.changes;
+    changes[at] = all[at];
+    const std::string reason = try_with(changes);
+    setup.changes[at].why_omitted = reason;
+    if (!reason.empty()) base::Warn(absl::StrCat(reason, " ", all[at].steps[0].substr(2)));
+  }
+}
+
 // Prints the state of a sample without evidence. Returns whether the user says that it is success.
 bool AskForConfirmation(const Attempt& attempt) {
   base::Warn(reports::kNoEvidence);
@@ -380,19 +429,18 @@ struct ProjectFile {
   bool lacks_only_evidence = false;
 };
 
-absl::StatusOr<ProjectFile> FileOf(const Program& program, const Survey& survey,
-                                   const Sample& sample, Attempt attempt) {
+absl::StatusOr<ProjectFile> FileOf(const Program& program, const Setup& setup, Attempt attempt) {
   const bool is_confirmed = !attempt.unproven.empty() && AskForConfirmation(attempt);
   if (is_confirmed) {
     attempt.unproven.clear();
     attempt.stub.clear();
   }
-  ProjectFile file = {.text = FileText(program, survey, sample, attempt),
+  ProjectFile file = {.text = FileText(program, setup, attempt),
                       .works = attempt.Works(),
                       .lacks_only_evidence = !attempt.unproven.empty()};
   if (is_confirmed) {
     ASSIGN_OR_RETURN(file.text,
-                     config::WithExpectations(file.text, kDefaultFile, sample.workload_name(),
+                     config::WithExpectations(file.text, kDefaultFile, setup.sample.workload_name(),
                                               attempt.expectations));
   }
   return file;
@@ -417,10 +465,10 @@ absl::StatusOr<Setup> SetupOf(const Survey& found, const config::Repository& fil
 }
 
 // Returns the name of a file with `text`. It replaces no other, which the user may have edited.
-absl::StatusOr<std::string> WriteNodes(const std::string& text) {
+absl::StatusOr<std::string> WriteNewFile(const char* stem, const std::string& text) {
   for (int number = 1;; ++number) {
     const std::string path =
-        absl::StrCat("stopgap-nodes", number == 1 ? "" : absl::StrCat("-", number), ".yaml");
+        absl::StrCat(stem, number == 1 ? "" : absl::StrCat("-", number), ".yaml");
     if (std::error_code error; !std::filesystem::exists(path, error))
       RETURN_IF_ERROR(base::WriteFile(path, text));
     ASSIGN_OR_RETURN(const std::string stored, base::ReadFile(path));
@@ -437,8 +485,22 @@ absl::StatusOr<InitOptions> WithNodes(InitOptions options, const config::Reposit
   for (const std::string& selector : offer.unmatched)
     base::Warn(absl::StrCat("no Node matches ", selector));
   if (offer.text.empty()) return options;
-  ASSIGN_OR_RETURN(options.samples.emplace_back(), WriteNodes(offer.text));
+  ASSIGN_OR_RETURN(options.samples.emplace_back(), WriteNewFile("stopgap-nodes", offer.text));
   base::Warn(absl::StrCat("wrote ", options.samples.back(), ", which has a Node that does"));
+  return options;
+}
+
+// Returns `options` with a copy of the samples, if the controller does not watch their namespace.
+absl::StatusOr<InitOptions> InWatchedNamespace(InitOptions options, const config::Repository& files,
+                                               const Survey& survey) {
+  ASSIGN_OR_RETURN(const Setup setup, SetupOf(survey, files, options.samples));
+  ASSIGN_OR_RETURN(std::vector<config::Yaml> objects, config::ObjectsOf(setup.sample));
+  const auto moved = config::MoveToWatchedNamespace(setup.sample.object, std::move(objects), survey);
+  if (!moved) return options;
+  ASSIGN_OR_RETURN(const std::string copy, WriteNewFile("stopgap-sample", moved->text));
+  base::Warn(absl::StrCat("wrote ", copy, ", which has the sample in the namespace ",
+                          moved->name_space, "; the controller does not watch its own"));
+  options.samples = {copy};
   return options;
 }
 
@@ -489,11 +551,11 @@ absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey sur
       break;
     }
   }
-  const BundleAttempt& best = *std::ranges::max_element(
+  BundleAttempt& best = *std::ranges::max_element(
       all, {}, [](const BundleAttempt& one) { return one.attempt.Progress(); });
   if (&best != &all.back()) base::Warn("keeping the bundle " + best.setup.survey.source);
-  ASSIGN_OR_RETURN(ProjectFile file,
-                   FileOf(best.program, best.setup.survey, best.setup.sample, best.attempt));
+  AddChanges(best.program, files, options, best.setup, best.attempt);
+  ASSIGN_OR_RETURN(ProjectFile file, FileOf(best.program, best.setup, best.attempt));
   file.text += DroppedBundlesOf(all, best);
   return file;
 }
@@ -534,6 +596,7 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
                             "operator's repository, after generating its manifests");
   }
   ASSIGN_OR_RETURN(InitOptions chosen, WithChoices(options, files, survey));
+  ASSIGN_OR_RETURN(chosen, InWatchedNamespace(chosen, files, survey));
   ASSIGN_OR_RETURN(chosen, WithNodes(chosen, files, survey));
   ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, surveyor, chosen));
   RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());

@@ -146,6 +146,12 @@ absl::StatusOr<std::unique_ptr<Trial>> Tester::Open(const config::Workload& work
   SearchOptions settings = SearchOptionsFor(workload.campaign);
   if (settings.shard.number == 1) settings.triggers = std::move(triggers);
   settings.announces_bugs = announces_bugs;
+  const auto is_alike = [&](const config::Workload& one) {
+    return InstallationOf(one.campaign) == InstallationOf(workload.campaign);
+  };
+  const auto first = std::ranges::find_if(project_.workloads(), is_alike);
+  settings.derives_edits =
+      first == project_.workloads().end() || first->campaign.name() == workload.campaign.name();
   settings.pool.directory = installation->directory.name();
   auto trial = std::make_unique<Trial>(workload, installation, std::move(settings));
   Session& session = trial->session;

@@ -84,6 +84,7 @@ std::string MissingPartOf(const Fault& fault, bool is_holder) {
   const Trigger::Moment moment = fault.trigger().moment();
   const bool is_at_write = moment == Trigger::BEFORE_WRITE || moment == Trigger::AFTER_WRITE;
   const bool acts_on_write = (action.fails_write && fault.call().empty()) || action.edits_children;
+  if (&action == &kDerivedEdit && fault.edit().patch().empty()) return "edit";
   if (acts_on_write && !is_at_write) return "moment BEFORE_WRITE or AFTER_WRITE";
   const std::string text =
       is_holder && action.with_step != nullptr ? action.with_step : TemplateOf(fault);
@@ -93,7 +94,10 @@ std::string MissingPartOf(const Fault& fault, bool is_holder) {
   return "";
 }
 
-Clause ClauseOf(const Fault& fault) { return ClauseFrom(TemplateOf(fault), fault); }
+Clause ClauseOf(const Fault& fault) {
+  // An edit quotes the user's text, in which "$" is no variable.
+  return fault.has_edit() ? Clause{TemplateOf(fault)} : ClauseFrom(TemplateOf(fault), fault);
+}
 
 std::string Describe(const Fault& fault) { return ClauseOf(fault).Text(); }
 

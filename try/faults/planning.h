@@ -33,6 +33,7 @@ struct PlannerOptions {
   bool has_images = false;
   bool has_virtual_clock = true;
   std::set<size_t> client_steps = {};  // The indexes of the `run` steps, which `early-step` skips.
+  std::vector<protocol::Edit> edits = {};  // See protocol::Opened.
   // Any fault may follow any other, as in a random walk or a replay.
   bool combines_all = false;
 };

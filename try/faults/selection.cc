@@ -51,6 +51,8 @@ const char* NameOf(Family family) {
       return "nodes";
     case Family::kConcurrency:
       return "concurrency";
+    case Family::kInputs:
+      return "inputs";
   }
   STOPGAP_UNREACHABLE("a family has no name");
 }

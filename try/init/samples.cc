@@ -219,8 +219,14 @@ std::string ReferenceTo(const Yaml& object) {
                       name_space.empty() ? "" : "/", TextAt(object, {"metadata", "name"}));
 }
 
+std::string PatchStep(const Sample& sample, const std::string& merge) {
+  return absl::StrCat("- patch: {object: ", YamlScalar(ReferenceTo(sample.object)),
+                      ", merge: ", merge, "}");
+}
+
 // Returns the merge patches that scale down and up again, after scaling up first if the sample has
-// one replica or the least that its schema allows. Returns none without a scale subresource.
+// one replica or the least that its schema allows. Returns none without a scale subresource, or if
+// the sample lacks the part that it scales.
 std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml>& crds) {
   const Yaml* version = VersionOf(object, crds);
   if (version == nullptr) return {};
@@ -230,6 +236,8 @@ std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml
   const Yaml *value = &object, *schema = &SchemaOf(*version);
   std::string opening;
   for (const std::string& key : keys) {
+    const bool is_within_part = &key - keys.data() > 1;
+    if (is_within_part && value->is_null()) return {};
     value = &At(*value, {key.c_str()});
     schema = &At(*schema, {"properties", key.c_str()});
     absl::StrAppend(&opening, "{", YamlScalar(key), ": ");
@@ -438,24 +446,39 @@ Supplement FindSupplement(const std::vector<std::string>& complaints, const Samp
   return supplement;
 }
 
-std::string WorkloadText(const Sample& sample, const Survey& survey) {
-  const std::string file = YamlScalar(sample.file), object = YamlScalar(ReferenceTo(sample.object));
-  const auto patch = [&](const std::string& merge) {
-    return absl::StrCat("- patch: {object: ", object, ", merge: ", merge, "}\n");
-  };
+std::vector<Change> ChangesFor(const Sample& sample, const Survey& survey) {
+  const std::string object = YamlScalar(ReferenceTo(sample.object));
+  std::vector<Change> changes;
+  for (const std::string& merge : ScalePatches(sample.object, survey.definitions)) {
+    if (changes.empty()) changes.push_back({.kind = Change::Kind::kScaling});
+    changes[0].steps.push_back(PatchStep(sample, merge));
+  }
+  changes.push_back({.kind = Change::Kind::kDeletion, .steps = {"- delete: " + object}});
+  changes.push_back(
+      {.kind = Change::Kind::kRecreation, .steps = {"- apply: " + YamlScalar(sample.file)}});
+  return changes;
+}
+
+std::string WorkloadText(const Sample& sample, const std::vector<Change>& changes) {
   std::string text = absl::StrCat("  ", sample.workload_name(), ":\n    apply: [");
   for (const std::string& other : sample.needs) absl::StrAppend(&text, YamlScalar(other), ", ");
-  absl::StrAppend(&text, file, "]\n    steps:\n");
-  const std::vector<std::string> scaling = ScalePatches(sample.object, survey.definitions);
-  for (const std::string& merge : scaling) absl::StrAppend(&text, "      ", patch(merge));
-  text +=
-      "      # Changes find more bugs than creation does. Fill in those that your users make:\n";
-  if (scaling.empty()) {
-    absl::StrAppend(&text, "      # ", patch("{spec: {SIZE_FIELD: SMALLER}}"));
-    absl::StrAppend(&text, "      # ", patch("{spec: {SIZE_FIELD: LARGER}}"));
+  const auto is_kept = [](const Change& one) { return one.why_omitted.empty(); };
+  absl::StrAppend(&text, YamlScalar(sample.file), "]\n    ",
+                  std::ranges::any_of(changes, is_kept) ? "" : "# ", "steps:\n");
+  const auto add = [&](const std::string& line) { absl::StrAppend(&text, "      ", line, "\n"); };
+  for (const Change& change : changes) {
+    if (change.kind == Change::Kind::kDeletion) {
+      add("# Changes find more bugs than creation does. Fill in those that your users make:");
+      if (&change == changes.data()) {
+        add("# " + PatchStep(sample, "{spec: {SIZE_FIELD: SMALLER}}"));
+        add("# " + PatchStep(sample, "{spec: {SIZE_FIELD: LARGER}}"));
+      }
+      add("# " + PatchStep(sample, "{spec: {VERSION_FIELD: NEWER}}"));
+    }
+    if (!is_kept(change)) add("# " + change.why_omitted);
+    for (const std::string& step : change.steps) add(is_kept(change) ? step : "# " + step);
   }
-  absl::StrAppend(&text, "      # ", patch("{spec: {VERSION_FIELD: NEWER}}"));
-  return absl::StrCat(text, "      - delete: ", object, "\n      - apply: ", file, "\n");
+  return text;
 }
 
 }  // namespace try_::config

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <vector>
+#include <cstdint>
 
 #include "try/init/survey.h"
 
@@ -52,12 +53,23 @@ struct Supplement {
 Supplement FindSupplement(const std::vector<std::string>& complaints, const Sample& sample,
                           const Repository& files, const Survey& survey);
 
-// Returns an entry of `workloads` that creates the sample, scales it if its CRD has a scale
-// subresource, deletes it and creates it again.
+// Steps that only make sense together.
+struct Change {
+  enum class Kind : uint8_t { kScaling, kDeletion, kRecreation };
+  Kind kind;
+  std::vector<std::string> steps = {};  // In YAML, one line each.
+  std::string why_omitted = {};         // A sentence. If it is set, the steps become comments.
+};
+
+// Returns the changes that scale the sample if its CRD has a scale subresource, delete it and
+// create it again.
 //
 // See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers" (OSDI 2022),
 // whose bugs mostly need one of these sequences.
-std::string WorkloadText(const Sample& sample, const Survey& survey);
+std::vector<Change> ChangesFor(const Sample& sample, const Survey& survey);
+
+// Returns an entry of `workloads`.
+std::string WorkloadText(const Sample& sample, const std::vector<Change>& changes);
 
 }  // namespace try_::config
 

@@ -28,6 +28,7 @@ struct OracleOptions {
   std::vector<std::string> at_most_once = {};  // Substrings of commands that must not repeat.
   std::vector<config::Rule> rules = {};        // The user's.
   uint32_t horizon_seconds = 0;
+  Texts creation_fields = {};             // See protocol::Opened.
   StuckDeletions endless_deletions = {};  // Of the reference run.
   // Receives a difference that is an error unless the runs that Check executes next excuse it.
   std::function<void(const Difference&)> on_suspicion = [](const Difference&) {};
@@ -39,6 +40,8 @@ struct Verdict {
   // After a fault of Pods or nodes: how the states differ from those of the reference run.
   Differences unjudged = {};
   Texts forgiven = {};  // The reasons of the default rules that have ignored a difference.
+  const RunRecord* baseline = nullptr;  // Set if it is not compared with the reference run.
+  std::string obstacle = {};            // Why the run has tested nothing, if it has not.
 };
 
 class Oracle {
@@ -62,6 +65,9 @@ class Oracle {
 
   // `faults` are those of `run`. May execute other runs.
   Verdict Check(const RunRecord& run, const InjectedFaults& faults);
+
+  // Applies the rules to differences that were found elsewhere.
+  Verdict Decide(const Differences& differences, const InjectedFaults& faults);
 
   // Returns a hash of the run's state at `end`, and of the parts of its past that can turn a
   // continuation into an error.
@@ -113,7 +119,9 @@ class Oracle {
 
   const RunRecord& reference_;
   const uint32_t horizon_seconds_;
+  const EditOptions edit_options_;
   const StuckDeletions endless_deletions_;
+  Runner& runner_;
   SnapshotStore& snapshots_;
   const Rules rules_;
   const std::function<void(const Difference&)> on_suspicion_;

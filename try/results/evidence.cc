@@ -23,6 +23,7 @@
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
+#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {
@@ -259,7 +260,7 @@ void AddConditions(const SearchView& search, reports::CampaignReport& campaign) 
 void AddEvidence(const SearchView& search, const Cause& cause, reports::CauseReport& report) {
   SnapshotStore& snapshots = search.session.snapshots();
   const RunResult& failing = search.exploration.results[cause.results[0]];
-  const RunRecord& reference = *search.reference.run;
+  const RunRecord& reference = failing.BaselineOr(*search.reference.run);
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
   const HistorySteps right = StepsOf(*failing.run, snapshots), left = StepsOf(reference, snapshots);
@@ -269,8 +270,9 @@ void AddEvidence(const SearchView& search, const Cause& cause, reports::CauseRep
 
   const int64_t step = failing.differences[0].step;
   comparison.set_workload_step(static_cast<uint32_t>(step));
+  const bool is_against_creation = IsOnlyEdit(failing.run->request) && &reference != failing.run;
   *comparison.mutable_state() =
-      differ.Diff({snapshots.Get(StateAfterStep(reference, step))},
+      differ.Diff({snapshots.Get(StateAfterStep(reference, is_against_creation ? 0 : step))},
                   {snapshots.Get(StateAfterStep(*failing.run, step))}, Differ::Match::kByTitle);
   if (search.session.options().is_for_upload) KeepDifferingValues(search.session, comparison);
 }

@@ -135,6 +135,10 @@ std::string Output::ProblemOf(const Reference& reference) const {
   return Redactor().Redact(message);
 }
 
+std::string Output::LineOfBrokenStep(const Reference& reference) const {
+  return Redactor().Redact(LineOf(reference.broken_step.value().differences.at(0)));
+}
+
 std::vector<std::string> Output::MissingEvidenceOf(const Reference& reference) const {
   const Environment redactor = Redactor();
   std::vector<std::string> lines;

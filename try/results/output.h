@@ -53,6 +53,8 @@ class Output {
   // The message of the reference's status, and its lines of MissingEvidence.
   std::string ProblemOf(const Reference& reference) const;
   std::vector<std::string> MissingEvidenceOf(const Reference& reference) const;
+  // Describes Reference::broken_step, which must be set.
+  std::string LineOfBrokenStep(const Reference& reference) const;
   // Returns a line for the simulated Pods that have ended by themselves, and one for those of
   // `long-running`.
   Texts AssumptionsOf(const Reference& reference) const;

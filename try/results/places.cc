@@ -42,7 +42,12 @@ std::vector<size_t> FaultedWritesIn(const RunRecord& run) {
 
 void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseReport& finding) {
   SnapshotStore& snapshots = search.session.snapshots();
-  const RunRecord& reference = *search.reference.run;
+  const RunRecord& reference = run.BaselineOr(*search.reference.run);
+  if (run.Leading().kind == CheckKind::kPanic && !run.Leading().found.empty()) {
+    reports::PlaceReport& place = *finding.add_where();
+    place.set_what("the panic");
+    place.set_source(run.Leading().found);
+  }
   std::optional<HarmfulWrite> harmful =
       HarmfulWriteOf(run.Leading(), *run.run, reference, snapshots);
   for (const Difference& other : run.differences) {

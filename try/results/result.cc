@@ -31,6 +31,7 @@
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
 #include "try/state/targets.h"
+#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {
@@ -133,7 +134,7 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
     absl::StrAppend(&key, fault.action(), injected.holder, fault.code(), fault.pod(),
-                    fault.seconds(), PlaceKeyOf(injected));
+                    fault.seconds(), PlaceKeyOf(injected), fault.edit().patch(), fault.edit().is_reverted() ? "reverted" : "");
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);
@@ -444,10 +445,28 @@ void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
   CopyCounts(kinds, *campaign.mutable_fault_kinds());
 }
 
+void AddDerivedFields(const Exploration& exploration, reports::CampaignReport& campaign) {
+  std::map<std::string, uint64_t> tried, skipped;
+  for (const std::string& field : exploration.selection.derived_fields) tried[field] = 0;
+  for (const RunResult& run : exploration.results) {
+    const RunRequest& request = run.run->request;
+    if (IsOnlyEdit(request) && !run.position.empty()) ++tried[FieldTitleOf(*EditOf(request))];
+  }
+  for (const UntestedFault& one : exploration.untested) {
+    if (IsOnlyEdit(one.run) && one.reason == UntestedFault::Reason::kImpossible)
+      ++skipped[FieldTitleOf(*EditOf(one.run))];
+  }
+  CopyCounts(tried, *campaign.mutable_derived_fields());
+  CopyCounts(skipped, *campaign.mutable_skipped_fields());
+}
+
 // Reports how far the settings and the machine have narrowed the checks.
 void AddRestrictions(const SearchView& search, reports::Result& result) {
   reports::CampaignReport& campaign = *result.mutable_campaign();
   AddCoverage(search, campaign);
+  AddDerivedFields(search.exploration, campaign);
+  if (const std::optional<BrokenStep>& broken = search.reference.broken_step)
+    campaign.add_limits(absl::StrCat("the faults end before step ", broken->step));
   if (search.exploration.selection.is_limited) {
     campaign.set_selected_runs(search.exploration.selection.planned.size());
     campaign.set_planned_runs(search.exploration.selection.rated.size());

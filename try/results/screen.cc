@@ -207,6 +207,22 @@ std::string WorkloadsText(const std::vector<Result>& workloads) {
   return text;
 }
 
+std::string EditsText(const Result& result) {
+  const reports::CampaignReport& campaign = result.campaign();
+  Texts skipped;
+  for (const reports::Figure& one : campaign.skipped_fields()) skipped.insert(one.name());
+  size_t tried = 0;
+  for (const reports::Figure& one : campaign.derived_fields()) {
+    if (one.value() == 0) continue;
+    ++tried;
+    skipped.erase(one.name());
+  }
+  if (campaign.derived_fields().empty()) return "";
+  return absl::StrCat("derived edits: ", Plural(tried, "field"), " tried, ", skipped.size(),
+                      " skipped, ", campaign.derived_fields_size() - tried - skipped.size(),
+                      " left\n");
+}
+
 std::string UnjudgedText(const Result& result) {
   const int count = result.campaign().unjudged_size();
   if (count == 0) return "";

@@ -27,6 +27,9 @@ std::string WorkloadsText(const std::vector<reports::Result>& workloads);
 // if there are none. The lines of MissingFeaturesText precede it.
 std::string OmissionsText(const std::vector<reports::Result>& workloads);
 
+// Returns the line that counts the fields of the derived edits, or "" if there are none.
+std::string EditsText(const reports::Result& result);
+
 // Returns a line on the differences that no requirement is about, or "" if there is none.
 std::string UnjudgedText(const reports::Result& result);
 

@@ -40,6 +40,7 @@ struct RunRequest {
   bool awaits_timed_work = false;
   std::vector<int32_t> omitted_steps = {};
   int32_t last_step = 0;
+  int32_t first_omitted_step = 0;  // With 0, see WorkerPool::EndBefore.
 
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };

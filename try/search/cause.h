@@ -34,6 +34,12 @@ struct RunResult {
   bool repeats_run = false;  // Whether it has further findings of an earlier result's run.
   // Set if it follows a saved trigger instead of the plan: the id of that trigger's finding.
   std::optional<std::string> saved_id = {};
+  const RunRecord* baseline = nullptr;  // As in Verdict.
+  std::string obstacle = {};            // As in Verdict.
+
+  const RunRecord& BaselineOr(const RunRecord& reference) const {
+    return baseline != nullptr ? *baseline : reference;
+  }
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }

@@ -142,6 +142,11 @@ void Executor::Inject(const QueuedRun& next) {
   }
   const RunRecord* run = *outcome;
   RunResult result = judge_.ResultOf(*run);
+  if (!result.obstacle.empty()) {
+    found_.untested.push_back(
+        {UntestedFault::Reason::kImpossible, next.run, next.position, result.obstacle});
+    return;
+  }
   result.position = next.position;
   AddResult(std::move(result));
   std::vector<RunRequest> further;

@@ -11,6 +11,7 @@
 #include "try/search/injected.h"
 #include "try/search/redactor.h"
 #include "try/search/replayer.h"
+#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {
@@ -32,7 +33,7 @@ void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
 // Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
 // differences then have roots of their own.
 void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
-  run.roots = RootsOf(*run.run, run.differences, *reference_.run, session_.snapshots());
+  run.roots = RootsOf(*run.run, run.differences, run.BaselineOr(*reference_.run), session_.snapshots());
   for (int at = 0; at < session_.campaign().rules_size() && !run.roots.empty(); ++at) {
     const config::Match& match = session_.campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
@@ -66,12 +67,35 @@ void Judge::DoubtGuesses(const std::string& shown_id, RunResult& run) {
   }
 }
 
+Judge::Variant::Variant(const Fault& edit, Session& session)
+    : runner(session.judging_runner(), edit),
+      snapshots(session.options().pool.directory),
+      without_faults(session.pool().Run({.faults = {edit}})) {
+  if (without_faults == nullptr || without_faults->end != RunRecord::End::kConverged) return;
+  const RunRecord& run = runner.WithoutEdit(*without_faults);
+  oracle = LearnOracle(run, {}, runner, snapshots, session);
+  PlanExperiments(run, snapshots, session, *oracle);
+  session.judging_runner().Allow(session.campaign().judging_runs_max());
+}
+
+Verdict Judge::VerdictOn(const RunRecord& record, const InjectedFaults& faults) {
+  if (EditOf(record.request) == nullptr || IsOnlyEdit(record.request))
+    return reference_.oracle->Check(record, faults);
+  const Fault& edit = record.request.faults[0];
+  Variant& variant = variants_.try_emplace(edit, edit, session_).first->second;
+  if (variant.oracle == nullptr) return {.differences = {}, .rules = {}, .obstacle = "the variant does not converge"};
+  Verdict verdict = variant.oracle->Check(variant.runner.WithoutEdit(record), faults);
+  verdict.baseline = variant.without_faults;
+  return verdict;
+}
+
 RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) {
-  const InjectedFaults faults =
-      InjectedFaultsOf(record, *reference_.run, reference_.targets,
-                       config::StepNamesOf(session_.campaign()), session_.snapshots());
+  std::vector<std::string> step_names = config::StepNamesOf(session_.campaign());
+  if (EditOf(record.request) != nullptr) step_names = {step_names[0], kDerivedEdit.name};
+  const InjectedFaults faults = InjectedFaultsOf(record, *reference_.run, reference_.targets,
+                                                 step_names, session_.snapshots());
   session_.activity().runs_before_check = session_.pool().runs_done();
-  const Verdict verdict = reference_.oracle->Check(record, faults);
+  const Verdict verdict = VerdictOn(record, faults);
   session_.activity().runs_before_check.reset();
   session_.activity().suspicion.clear();
   RunResult run = {.run = &record,
@@ -79,7 +103,9 @@ RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) 
                    .rules = verdict.rules,
                    .faults = faults,
                    .unjudged = verdict.unjudged,
-                   .forgiven = verdict.forgiven};
+                   .forgiven = verdict.forgiven,
+ .baseline = verdict.baseline,
+ .obstacle = verdict.obstacle};
   AcceptKnownBugs(shown_id, run);
   DoubtGuesses(shown_id, run);
   for (const Difference& one : run.differences) {
@@ -139,9 +165,23 @@ std::vector<RunResult> Judge::Separated(RunResult whole, const std::string& show
   return parts;
 }
 
-std::vector<RunResult> Judge::ResultsWithoutFaults() {
-  return Separated(ResultOf(*reference_.run), "");
+// A run without faults stands for the whole workload, including a step that it omits as broken.
+std::vector<RunResult> Judge::PartsOf(const RunRecord& record, const std::string& shown_id) {
+  std::vector<RunResult> parts = Separated(ResultOf(record, shown_id), shown_id);
+  const std::optional<BrokenStep>& broken = reference_.broken_step;
+  if (!broken || !record.request.faults.empty() || record.request.old_version) return parts;
+  const Verdict verdict = reference_.oracle->Decide(broken->differences, {});
+  RunResult& result = parts.emplace_back(RunResult{.run = broken->run,
+                                                   .differences = verdict.differences,
+                                                   .rules = verdict.rules,
+                                                   .repeats_run = true,
+                                                   .baseline = broken->run});
+  AcceptKnownBugs(shown_id, result);
+  result.lead = LeadOf(*result.run, result.differences);
+  return parts;
 }
+
+std::vector<RunResult> Judge::ResultsWithoutFaults() { return PartsOf(*reference_.run, ""); }
 
 // Returns whether a failing run has gone through the whole workload without the trigger's harm.
 bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
@@ -168,7 +208,11 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
     for (const RunRecord* followed : runs.value_or(std::vector<const RunRecord*>())) {
       session_.judging_runner().Allow(session_.campaign().judging_runs_max());
       const std::vector<RunResult> parts =
-          Separated(ResultOf(*followed, saved.finding_id), saved.finding_id);
+          PartsOf(*followed, saved.finding_id);
+      if (!parts[0].obstacle.empty()) {
+        error.Update(absl::FailedPreconditionError(parts[0].obstacle));
+        continue;
+      }
       const auto harmful = absl::c_find_if(parts, [&](const RunResult& part) {
         return !part.differences.empty() && !LacksHarmOf(saved, part);
       });

@@ -7,8 +7,11 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include <map>
+#include <memory>
 
 #include "try/search/reference.h"
+#include "try/search/variant_runner.h"
 
 namespace try_ {
 
@@ -35,6 +38,18 @@ class Judge {
   const std::vector<std::string>& withheld() const { return withheld_; }
 
  private:
+  // The oracle for the faults that follow one derived edit. It learns a mask of its own.
+  struct Variant {
+    Variant(const Fault& edit, Session& session);
+
+    VariantRunner runner;
+    SnapshotStore snapshots;
+    const RunRecord* without_faults;  // With the edit. Null if interrupted.
+    std::unique_ptr<Oracle> oracle;   // Null unless that run has converged.
+  };
+
+  Verdict VerdictOn(const RunRecord& record, const InjectedFaults& faults);
+  std::vector<RunResult> PartsOf(const RunRecord& record, const std::string& shown_id);
   std::vector<RunResult> Separated(RunResult whole, const std::string& shown_id);
   void WithholdVerdict(const std::string& reason, RunResult& run);
   void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
@@ -44,6 +59,7 @@ class Judge {
   const Reference& reference_;
   Session& session_;
   std::vector<std::string> withheld_;
+  std::map<Fault, Variant> variants_;
 };
 
 }  // namespace try_

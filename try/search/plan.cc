@@ -7,6 +7,8 @@
 #include "absl/algorithm/container.h"
 #include "base/hash.h"
 #include "try/state/targets.h"
+#include "try/faults/edits.h"
+#include "try/oracles/checks/idle_deletion.h"
 
 namespace try_ {
 namespace {
@@ -45,12 +47,14 @@ Plan::Plan(const Reference& reference, Session& session)
     : planner_(session.snapshots(), PlannerOptionsOf(session)),
       oracle_(*reference.oracle),
       snapshots_(session.snapshots()),
-      reference_(*reference.run) {
+      reference_(*reference.run),
+      variants_(reference_, session) {
   if (!reference.permits_faults) return;
   for (const WriteRecord& write : reference_.writes) usual_.insert(GroupOf(write));
   for (const RunRecord* run : {&reference_, reference.old_version}) {
     if (run == nullptr) continue;
-    const std::vector<RunRequest> runs = FirstRunsAfter(*run);
+    std::vector<RunRequest> runs = FirstRunsAfter(*run);
+    if (run == &reference_) variants_.Limit(runs);
     first_.append_range(runs);
     rated_.append_range(Rate(runs, *run, snapshots_));
   }
@@ -109,8 +113,9 @@ engine::Key128 Plan::KeyOf(const RunRecord& run, const Position& crash) {
 
 std::vector<RunRequest> Plan::After(const RunRecord& run) {
   const RunRequest& request = run.request;
+  if (IsOnlyEdit(request)) return variants_.FaultsAfter(run);
   // The oracle compares no state after these faults, so a restart would check nothing.
-  if (FaultThat(&FaultAction::distorts_state, request) != nullptr ||
+  if (IsIdleDeletion(request) || FaultThat(&FaultAction::distorts_state, request) != nullptr ||
       FaultThat(&FaultAction::removes_inputs, request) != nullptr)
     return {};
   // No two runs reach one state of a running program, so the search would never end.

@@ -11,6 +11,7 @@
 #include "try/search/order.h"
 #include "try/search/planner.h"
 #include "try/search/reference.h"
+#include "try/search/variants.h"
 
 namespace try_ {
 
@@ -30,8 +31,10 @@ class Plan {
   const std::vector<size_t>& required() const { return required_; }  // Their indexes in `first`.
 
   // Returns the runs that add a fault to one that has passed. Only a thorough plan remembers them,
-  // to reach each state once.
+  // to reach each state once. For a derived edit it may execute runs; see variants.h.
   std::vector<RunRequest> After(const RunRecord& run);
+
+  const Texts& derived_fields() const { return variants_.fields(); }
 
   // The number of distinct states from which the controller is restarted.
   size_t states() const { return states_.size(); }
@@ -52,6 +55,7 @@ class Plan {
   Oracle& oracle_;
   SnapshotStore& snapshots_;
   const RunRecord& reference_;
+  Variants variants_;
   std::set<std::string> usual_;  // The groups of the reference run's writes.
   std::set<engine::Key128> states_;
   bool has_skipped_masked_crash_ = false;

@@ -266,40 +266,6 @@ const RunRecord* RunWithLearnedShortcuts(Session& session) {
   return pool.Run({});
 }
 
-std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
-  const config::Campaign& campaign = session.campaign();
-  const auto on_suspicion = [&suspicion = session.activity().suspicion](const Difference& one) {
-    if (suspicion.empty()) suspicion = TitleOf(one);
-  };
-  return std::make_unique<Oracle>(
-      run, session.judging_runner(), session.snapshots(),
-      OracleOptions{
-          .at_most_once = {campaign.at_most_once().begin(), campaign.at_most_once().end()},
-          .rules = RulesOf(campaign),
-          .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
-          .endless_deletions = EndlessDeletionsIn(run, session),
-          .on_suspicion = on_suspicion});
-}
-
-// Gives the oracle the runs with which it may judge a difference.
-void PlanExperiments(const RunRecord& run, Session& session, Oracle& oracle) {
-  const auto runs_of = [&](std::vector<std::string> faults) {
-    const Planner planner(
-        session.snapshots(),
-        {.faults = std::move(faults), .has_images = !session.campaign().images().empty()});
-    return planner.Extensions(planner.InputFor(run));
-  };
-  oracle.bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));
-  if (!run.observations.real_images().empty()) {  // Only real members hold elections.
-    std::vector<RunRequest> failovers = runs_of({kKilledContainer.name, kEvictedPod.name});
-    std::erase_if(failovers, [](const RunRequest& one) {
-      return one.faults[0].trigger().moment() == Trigger::AFTER_WRITE;
-    });
-    oracle.set_failovers(std::move(failovers));
-  }
-  oracle.bookkeeping().set_targets(TargetsOfController(run, session.snapshots()));
-}
-
 // The names of writes are known once the oracle has learned its mask.
 void FocusByNames(const RunRecord& reference, Session& session) {
   const std::vector<WriteSelector> selectors = NamesInFocus(session.campaign());
@@ -310,14 +276,26 @@ void FocusByNames(const RunRecord& reference, Session& session) {
   session.pool().Run(reference.request);
 }
 
-absl::Status FillReference(Session& session, Reference& reference) {
+absl::Status AdoptWorkingSteps(Session& session, Reference& reference) {
+  const absl::Status status = AdoptRun(RunWithLearnedShortcuts(session), session, reference);
+  if (!absl::IsInvalidArgument(status)) return status;
+  const std::optional<BrokenStep> broken = FindBrokenStep(*reference.run, session);
+  if (!broken) return status;
+  reference = {};
+  session.pool().EndBefore(broken->step);
   RETURN_IF_ERROR(AdoptRun(RunWithLearnedShortcuts(session), session, reference));
+  reference.broken_step = WithShortcuts(*broken, session);
+  return absl::OkStatus();
+}
+
+absl::Status FillReference(Session& session, Reference& reference) {
+  RETURN_IF_ERROR(AdoptWorkingSteps(session, reference));
   const RunRecord& run = *reference.run;
   SnapshotStore& snapshots = session.snapshots();
-  reference.oracle = LearnOracle(run, session);
+  reference.oracle = LearnOracle(run, EndlessDeletionsIn(run, session), session.judging_runner(), snapshots, session);
   if (session.was_interrupted()) return absl::CancelledError("interrupted");
   FocusByNames(run, session);
-  PlanExperiments(run, session, *reference.oracle);
+  PlanExperiments(run, snapshots, session, *reference.oracle);
   AddOpaqueFiles(run, Rules(RulesOf(session.campaign())), snapshots, reference.rules,
                  reference.health);
   RETURN_IF_ERROR(CheckHealthUnlessViolated(reference));
@@ -332,6 +310,40 @@ absl::Status FillReference(Session& session, Reference& reference) {
 }
 
 }  // namespace
+
+std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, StuckDeletions endless_deletions, Runner& runner, SnapshotStore& snapshots, Session& session) {
+  const config::Campaign& campaign = session.campaign();
+  const auto on_suspicion = [&suspicion = session.activity().suspicion](const Difference& one) {
+    if (suspicion.empty()) suspicion = TitleOf(one);
+  };
+  return std::make_unique<Oracle>(
+      run, runner, snapshots,
+      OracleOptions{
+          .at_most_once = {campaign.at_most_once().begin(), campaign.at_most_once().end()},
+          .rules = RulesOf(campaign),
+          .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
+          .creation_fields = Texts(std::from_range, session.opened().creation_fields()),
+.endless_deletions = std::move(endless_deletions),
+          .on_suspicion = on_suspicion});
+}
+
+void PlanExperiments(const RunRecord& run, SnapshotStore& snapshots, const Session& session, Oracle& oracle) {
+  const auto runs_of = [&](std::vector<std::string> faults) {
+    const Planner planner(
+        snapshots,
+        {.faults = std::move(faults), .has_images = !session.campaign().images().empty()});
+    return planner.Extensions(planner.InputFor(run));
+  };
+  oracle.bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));
+  if (!run.observations.real_images().empty()) {  // Only real members hold elections.
+    std::vector<RunRequest> failovers = runs_of({kKilledContainer.name, kEvictedPod.name});
+    std::erase_if(failovers, [](const RunRequest& one) {
+      return one.faults[0].trigger().moment() == Trigger::AFTER_WRITE;
+    });
+    oracle.set_failovers(std::move(failovers));
+  }
+  oracle.bookkeeping().set_targets(TargetsOfController(run, snapshots));
+}
 
 void LearnCommits(WorkerPool& pool) {
   const RunRequest first = RunWithoutShortcuts();
@@ -355,6 +367,8 @@ Reference ProbeReference(Session& session) {
   Reference reference;
   const RunRecord* run = session.pool().Run(RunWithoutShortcuts());
   reference.status = AdoptRun(run, session, reference);
+  if (absl::IsInvalidArgument(reference.status))
+    reference.broken_step = FindBrokenStep(*run, session);
   return reference;
 }
 

@@ -7,12 +7,14 @@
 #include <set>
 #include <string>
 #include <vector>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "try/oracles/oracle.h"
 #include "try/oracles/reference/health.h"
 #include "try/oracles/reference/success.h"
 #include "try/search/session.h"
+#include "try/search/broken_step.h"
 
 namespace try_ {
 
@@ -27,6 +29,9 @@ struct Reference {
   // unless the run has converged.
   Success success = {};
   std::set<size_t> rules = {};  // The indexes of the rules that accept its problems.
+
+  // If RunReference sets it, `run` and all others end before that step.
+  std::optional<BrokenStep> broken_step = {};
 
   // RunReference sets the remaining members if `status` is OK.
   std::unique_ptr<Oracle> oracle = nullptr;
@@ -43,6 +48,15 @@ struct Reference {
 // Gives `pool` the commits to PostgreSQL that have the same results with other random numbers and
 // another clock, if there are any.
 void LearnCommits(WorkerPool& pool);
+
+// Executes the experiments with which an oracle learns its mask. `run` has converged. The arguments
+// must outlive the oracle.
+std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, StuckDeletions endless_deletions,
+                                    Runner& runner, SnapshotStore& snapshots, Session& session);
+
+// Gives that oracle the runs with which it may judge a difference.
+void PlanExperiments(const RunRecord& run, SnapshotStore& snapshots, const Session& session,
+                     Oracle& oracle);
 
 // Executes the reference runs. The result refers to `session`.
 Reference RunReference(Session& session);

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "try/search/schedule.h"
 #include "try/state/targets.h"
+#include "try/search/variant_runner.h"
 
 namespace try_ {
 namespace {
@@ -69,7 +70,7 @@ bool JoinsPrevious(const Faults& faults, size_t index) {
 }
 
 Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options)
-    : runner_(runner), planner_(snapshots, WithoutSampling(std::move(options))) {}
+    : runner_(runner), snapshots_(snapshots), planner_(snapshots, WithoutSampling(std::move(options))) {}
 
 // Many fixes replace a generated name by a fixed one, so a new name counts if no write has the old.
 std::vector<RunRequest> Replayer::Candidates(const RunRecord& run, const Faults& wanted,
@@ -90,8 +91,28 @@ std::vector<RunRequest> Replayer::Candidates(const RunRecord& run, const Faults&
   return alike | std::views::values | std::ranges::to<std::vector>();
 }
 
+// Implements Follow for a run that begins with a derived edit.
+absl::StatusOr<std::vector<const RunRecord*>> Replayer::FollowVariant(schedule::Run saved,
+                                                                      uint32_t seed,
+                                                                      bool any_occurrence) {
+  VariantRunner variant(runner_, saved.faults(0));
+  saved.mutable_faults()->DeleteSubrange(0, 1);
+  ASSIGN_OR_RETURN(const RunRecord* start, Execute(variant.WithEdit({.seed = seed}), runner_));
+  if (!start->has_fired() && start->end == RunRecord::End::kConverged)
+    return absl::FailedPreconditionError(start->injections[0].obstacle());
+  Replayer replayer(variant, snapshots_, OptionsOfVariant(planner_.options()));
+  ASSIGN_OR_RETURN(std::vector<const RunRecord*> runs,
+                   replayer.Follow(saved, seed, any_occurrence));
+  for (const RunRecord*& run : runs) {
+    ASSIGN_OR_RETURN(run, Execute(variant.WithEdit(run->request), runner_));
+  }
+  return runs;
+}
+
 absl::StatusOr<std::vector<const RunRecord*>> Replayer::Follow(const schedule::Run& saved,
                                                                uint32_t seed, bool any_occurrence) {
+  if (!saved.faults().empty() && saved.faults(0).has_edit())
+    return FollowVariant(saved, seed, any_occurrence);
   if (saved.old_version() && !planner_.options().upgrade)
     return absl::FailedPreconditionError(absl::StrCat("this did not occur: ", kOldVersionRuns));
   ASSIGN_OR_RETURN(const RunRecord* start,

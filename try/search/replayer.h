@@ -45,7 +45,11 @@ class Replayer {
   Runner& runner() { return runner_; }
 
  private:
+  absl::StatusOr<std::vector<const RunRecord*>> FollowVariant(schedule::Run saved, uint32_t seed,
+                                                              bool any_occurrence);
+
   Runner& runner_;
+  SnapshotStore& snapshots_;
   const Planner planner_;
 };
 

@@ -359,6 +359,9 @@ Roots RootsOfDeparture(const RunRecord& run, const Differences& differences,
       root.path = FamilyOfEntry(root.path);
     }
     roots.insert(root);
+    // A controller that fails to update a child does so for many of its fields.
+    if (OracleOf(one) == OracleKind::kEdits)
+      roots.insert({.type = Root::Type::kNeverRepeated, .subject = root.subject});
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
       AddLinks(one, calls, *failing.faulted, snapshots, roots);

@@ -23,7 +23,8 @@ struct Root {
     kOmitted,  // The first write that the run lacks is.
     // These only connect histories, each of which also has one of the types above.
     kDamagedAtWrite,  // A fault at `write` damages `subject`.
-    kNeverRepeated,   // A failed `write` leaves its own object missing or extra.
+    // A failed `write` leaves its own object missing or extra, or an edit misses `subject`.
+    kNeverRepeated,
   };
   Type type = Type::kWrong;
   // Equal for all resources of one kind, and for their corresponding children. A command is the

@@ -41,6 +41,8 @@ std::string MissingContextOf(const schedule::Run& run, int index) {
   const bool is_crash_point = moment == Trigger::AFTER_WRITE || moment == Trigger::WHILE_IDLE;
   if (ActionOf(fault).stops_controller && !is_crash_point)
     return absl::StrCat("the moment AFTER_WRITE or WHILE_IDLE for ", fault.action());
+  if (fault.has_edit() && (index > 0 || fault.action() != kDerivedEdit.name))
+    return "`edit` only in a derived-edit that is the first fault";
   if (fault.action() == kUpgrade.name && !run.old_version()) return "old_version for an upgrade";
   const auto fails_cluster = [](const Fault& one) { return ActionOf(one).fails_cluster; };
   if (fails_cluster(fault) && std::ranges::any_of(earlier, fails_cluster))
@@ -89,6 +91,7 @@ absl::Status CheckScheduledFault(const schedule::Run& run, int index, size_t ste
                          run.faults(index + 1).trigger().moment() == Trigger::WHILE_HELD_UP;
   if (const std::string part = MissingPartOf(fault, is_holder); !part.empty())
     return absl::InvalidArgumentError(absl::StrCat("expected the ", part, " for ", fault.action()));
+  if (run.faults(0).has_edit()) steps = 1;
   const bool has_known_steps = StepOf(fault) >= 0 && size_t{fault.steps()} + StepOf(fault) <= steps;
   if (!has_known_steps)
     return absl::InvalidArgumentError(

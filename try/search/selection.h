@@ -44,6 +44,7 @@ struct Selection {
   std::deque<QueuedRun> runs = {};        // Those of this shard.
   std::vector<std::string> taken = {};    // Their descriptions.
   PlanSummary summary = {};
+  Texts derived_fields = {};         // See Variants::fields.
   std::vector<uint32_t> walks = {};  // The numbers of this shard's random walks.
   uint32_t all_walks = 0;            // Of all shards and workloads.
   // The faults that no shard injects, each as "KIND, KIND: REASON", and the names of those kinds.

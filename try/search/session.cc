@@ -101,7 +101,9 @@ PlannerOptions PlannerOptionsOf(const Session& session) {
           session.campaign().has_upgrade_from() && !config::HasUpgradeStep(session.campaign()),
       .has_images = !session.campaign().images().empty(),
       .has_virtual_clock = session.opened().virtual_clock()};
+  if (session.options().derives_edits) plan.edits.assign_range(session.opened().edits());
   for (const config::Step& step : config::ChangesOf(session.campaign())) {
+    if (std::ssize(plan.workload) + 1 == session.pool().first_omitted_step()) break;
     if (step.has_run()) plan.client_steps.insert(plan.workload.size());
     plan.workload.push_back(config::LabelOf(step));
   }

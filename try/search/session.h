@@ -58,6 +58,7 @@ struct SearchOptions {
   std::vector<SavedTrigger> triggers = {};
   Environment environment = Environment({});  // That of the campaign's `env`.
   bool announces_bugs = true;
+  bool derives_edits = true;  // False if an earlier workload has the same samples.
   // Whether CI may publish the output. It then has no text of a log, and no field but those that
   // differ, since either may hold a Secret in any encoding.
   bool is_for_upload = false;

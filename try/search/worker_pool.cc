@@ -13,6 +13,7 @@
 #include "try/config/campaign.h"
 #include "try/oracles/reference/errors.h"
 #include "try/oracles/reference/readiness.h"
+#include "base/check.h"
 
 namespace try_ {
 namespace {
@@ -201,6 +202,16 @@ void WorkerPool::DropQueued() {
   queue_.clear();
 }
 
+void WorkerPool::EndBefore(int32_t step) {
+  STOPGAP_CHECK(first_omitted_step_ == 0, "the workload is shortened twice");
+  DropQueued();
+  const auto is_busy = [](const Worker& worker) { return worker.job != nullptr; };
+  while (std::ranges::any_of(workers_, is_busy) && !IsInterrupted()) Poll();
+  DropQueued();
+  earlier_jobs_.swap(jobs_);
+  first_omitted_step_ = step;
+}
+
 // Waits until the first sandbox is idle, and returns the address that leads to it.
 absl::StatusOr<std::string> WorkerPool::StartForwarder() {
   DropQueued();
@@ -343,6 +354,8 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.set_awaits_timed_work(request.awaits_timed_work);
   run.mutable_omitted_steps()->Assign(request.omitted_steps.begin(), request.omitted_steps.end());
   run.set_last_step(request.last_step);
+  run.set_first_omitted_step(request.first_omitted_step != 0 ? request.first_omitted_step
+                                                             : first_omitted_step_);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
   if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());

@@ -96,6 +96,11 @@ class WorkerPool final : public Runner {
   void set_known_commits(std::string digest) { known_commits_ = std::move(digest); }
   const std::string& known_commits() const { return known_commits_; }
 
+  // Ends the workload before this step in all later runs that name no step themselves. They are
+  // executed anew, but the earlier records remain valid.
+  void EndBefore(int32_t step);
+  int32_t first_omitted_step() const { return first_omitted_step_; }
+
   // From now on, Run passes each record to `revise` before it first returns it.
   void ReviseRecords(std::function<void(RunRecord&)> revise) { revise_ = std::move(revise); }
 
@@ -159,6 +164,8 @@ class WorkerPool final : public Runner {
   std::vector<Worker> workers_;
   std::unique_ptr<SandboxClient> forwarder_;  // For a client on the host.
   std::map<RunRequest, Job> jobs_;
+  std::map<RunRequest, Job> earlier_jobs_;  // Those before EndBefore.
+  int32_t first_omitted_step_ = 0;
   std::map<Position, RunRequest> queue_;
   std::set<std::string> errors_;
   uint64_t sequence_ = 0;

@@ -1,13 +1,15 @@
 #include "try/oracles/experiments/examinations.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 namespace try_ {
 
-Examinations::Examinations(const RunRecord& reference, uint32_t horizon_seconds, Runner& runner,
+Examinations::Examinations(const RunRecord& reference, EditOptions options, Runner& runner,
                            SnapshotStore& snapshots)
     : reference_(reference),
-      horizon_seconds_(horizon_seconds),
+      options_(std::move(options)),
       snapshots_(snapshots),
       usual_{.alternatives = Alternatives(runner)} {}
 
@@ -19,7 +21,7 @@ void Examinations::Limit(size_t steps_max, Runner& unlimited) {
 const StepFindings& Examinations::StepsIn(Examination& one) {
   if (!one.steps) {
     one.steps =
-        ExamineSteps(reference_, horizon_seconds_, one.steps_max, one.alternatives, snapshots_);
+        ExamineSteps(reference_, options_, one.steps_max, one.alternatives, snapshots_);
   }
   return *one.steps;
 }

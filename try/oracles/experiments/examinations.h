@@ -18,7 +18,7 @@ namespace try_ {
 class Examinations {
  public:
   // The arguments must outlive this object.
-  Examinations(const RunRecord& reference, uint32_t horizon_seconds, Runner& runner,
+  Examinations(const RunRecord& reference, EditOptions options, Runner& runner,
                SnapshotStore& snapshots);
 
   // Lets each kind of experiment examine only `steps_max` steps. The findings also excuse
@@ -46,7 +46,7 @@ class Examinations {
   const DeletionFindings& DeletionsIn(Examination& one);
 
   const RunRecord& reference_;
-  const uint32_t horizon_seconds_;
+  const EditOptions options_;
   SnapshotStore& snapshots_;
   Examination usual_;
   std::optional<Examination> unlimited_;  // Set by Limit.

@@ -76,7 +76,7 @@ class Alternatives {
   // `run` up to its convergence point after `step`, and then a restart.
   const RunRecord* Restarted(const RunRecord& run, int64_t step);
 
-  // A run that stays in `step` for `seconds` longer than `reference`.
+  // A run like `reference` that stays in `step` for `seconds` longer.
   const RunRecord* StayingIn(int64_t step, uint32_t seconds, const RunRecord& reference);
 
   // The run of `request`, if it converges and each of its faults begins.

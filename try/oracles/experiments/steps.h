@@ -4,7 +4,7 @@
 // Suppose that a step changes `replicas` from 1 to 3. A second run creates the resource with 3
 // replicas. If the two runs end differently, the idle controller is restarted in the first. If that
 // completes the step, and waiting longer does not, it is the bug `needs-restart`. Any remaining
-// difference is a warning.
+// difference is a warning, unless the controller has ignored the edit; see checks/edits.h.
 //
 // A field that only an edit sets is a trace of the earlier state, such as an annotation with the
 // previous image. Another value after a fault counts as a record of history (bookkeeping.h). A
@@ -24,6 +24,11 @@
 
 namespace try_ {
 
+struct EditOptions {
+  uint32_t horizon_seconds = 0;
+  Texts creation_fields = {};  // See protocol::Opened.
+};
+
 struct StepFindings {
   Differences differences;
   // The run with a restart after each step that needs one. Null if none does.
@@ -35,7 +40,7 @@ struct StepFindings {
 };
 
 // Executes other runs for at most `steps_max` steps. `reference` has converged.
-StepFindings ExamineSteps(const RunRecord& reference, uint32_t horizon_seconds, size_t steps_max,
+StepFindings ExamineSteps(const RunRecord& reference, const EditOptions& options, size_t steps_max,
                           Alternatives& alternatives, SnapshotStore& snapshots);
 
 }  // namespace try_

@@ -30,6 +30,7 @@ var all = map[string]func() action{
 	"delayed-watch":      func() action { return new(delayedWatch) },
 	"deleted-child":      func() action { return new(deletedChild) },
 	"deleted-inputs":     func() action { return new(deletedInputs) },
+	"derived-edit":       func() action { return new(derivedEdit) },
 	"disconnected-watch": func() action { return new(disconnectedWatch) },
 	"downtime":           func() action { return new(downtime) },
 	"early-step":         func() action { return new(earlyStep) },
@@ -105,6 +106,8 @@ type Run struct {
 	Horizon time.Duration
 	State   *protocol.Snapshot
 	Kinds   workload.Kinds
+
+	VariantRefusal string // why the variant of Fault.edit cannot be created
 
 	Controller Controller
 	Session    *proxy.Session

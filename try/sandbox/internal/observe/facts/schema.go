@@ -93,10 +93,16 @@ func shapeOf(kind schema.GroupVersionKind, crds []*unstructured.Unstructured) sh
 	return builtInShape(kind)
 }
 
-// CannotHaveStatus reports whether a CRD among objects defines the kind, and allows no field in its status.
-func CannotHaveStatus(kind schema.GroupVersionKind, objects []*unstructured.Unstructured) bool {
+// SchemaOf returns the OpenAPI schema that a CRD among objects has for the kind, or nil.
+func SchemaOf(kind schema.GroupVersionKind, objects []*unstructured.Unstructured) map[string]any {
 	isOther := func(o *unstructured.Unstructured) bool { return o.GetKind() != "CustomResourceDefinition" }
 	root, _ := shapeOf(kind, slices.DeleteFunc(slices.Clone(objects), isOther)).(openAPI)
+	return root
+}
+
+// CannotHaveStatus reports whether a CRD among objects defines the kind, and allows no field in its status.
+func CannotHaveStatus(kind schema.GroupVersionKind, objects []*unstructured.Unstructured) bool {
+	root := openAPI(SchemaOf(kind, objects))
 	isOpen := func(s openAPI) bool {
 		return s["x-kubernetes-preserve-unknown-fields"] == true || s["additionalProperties"] != nil
 	}

@@ -32,6 +32,8 @@ func (r *run) connectFaults() {
 		ResetTimeout: func() { r.watchdog.Reset(r.timeout()) },
 		Check:        r.check,
 		IsOver:       r.isOver,
+
+		VariantRefusal: r.options.variant.whyRefused(),
 	})
 }
 

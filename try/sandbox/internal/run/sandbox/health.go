@@ -25,7 +25,7 @@ func (r *run) Responded(request string, code int, body []byte) {
 func (r *run) addView() {
 	r.missing.AddIdleCluster(r.sandbox.snapshots.Objects(), r.Now())
 	r.views = append(r.views, r.view())
-	if isAfterDeletion := r.sandbox.workload.IsDeletion(int(r.state.StepsDone)); !isAfterDeletion { // which may keep a Pod waiting
+	if isAfterDeletion := r.wholeWorkload().IsDeletion(int(r.state.StepsDone)); !isAfterDeletion { // which may keep a Pod waiting
 		for _, o := range r.sandbox.snapshots.Objects() {
 			r.observePod(o)
 		}
@@ -36,7 +36,7 @@ func (r *run) view() *protocol.ClusterView {
 	s, step := r.sandbox, int(r.state.StepsDone)
 	view := &protocol.ClusterView{
 		Step:            r.state.StepsDone,
-		FollowsDeletion: s.workload.IsDeletion(step),
+		FollowsDeletion: r.wholeWorkload().IsDeletion(step),
 		Objects:         health.ViewsOf(s.snapshots.Objects(), s.snapshots.Hidden(), s.given.Has),
 		BlockedWrites:   r.errors.BlockedWrites(),
 		PodGroups:       controllers.PodGroups(s.snapshots.Objects()),
@@ -48,6 +48,9 @@ func (r *run) view() *protocol.ClusterView {
 	}
 	state := r.expressionState()
 	r.achievements.Reached(state)
+	if r.options.variant != nil { // each of its states should be that of a creation
+		step = 0
+	}
 	for _, one := range s.expectationsAfter(step) {
 		if result := one.Explain(state); result.Holds {
 			view.Met = append(view.Met, &protocol.MetExpectation{

@@ -96,7 +96,8 @@ type run struct {
 }
 
 type runOptions struct {
-	snapshot string // to restore
+	snapshot string   // to restore
+	variant  *variant // nil without a derived edit
 	// Unless cautiousFrom is 0, no jump overruns a lease from the start with this number on.
 	cautiousFrom int
 	// hangs has, by the number of a start, the step of its grace period from which an earlier attempt did not return.
@@ -127,7 +128,14 @@ func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
-	options := runOptions{snapshot: s.start, hangs: map[int]int{}}
+	variant, err := s.variantOf(q)
+	if err != nil {
+		return err
+	}
+	options := runOptions{snapshot: s.start, variant: variant, hangs: map[int]int{}}
+	if variant != nil {
+		options.snapshot = variant.snapshot
+	}
 	if q.RecordAt != "" { // a client's actions cannot be repeated
 		options.cautiousFrom = 1
 	}
@@ -228,6 +236,10 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	}
 	s.server.Storage.Skip(int64(q.SkippedVersions))
 	r.faults.AtStart()
+	if options.variant.whyRefused() != "" {
+		r.stop(ending(protocol.Ended_FINISHED))
+		return r, nil
+	}
 	if options.isInstall {
 		r.beginStage()
 		return r, nil
@@ -344,10 +356,10 @@ func (r *run) connectActors(known stubs.KnownCommits) {
 		IsHeld:           r.isInterrupted,
 	})
 	conditions := s.checks.Conditions
-	if isSetUp := r.options.onlyWrites != nil; isSetUp {
+	if isSetUp := r.options.onlyWrites != nil; isSetUp || r.options.variant != nil {
 		conditions = nil
 	}
-	r.steps = workload.NewProgress(s.workload.Without(r.request.OmittedSteps).UpTo(r.request.LastStep), workload.RunConfig{
+	r.steps = workload.NewProgress(r.requestedWorkload(), workload.RunConfig{
 		State:       r.state,
 		Clock:       s.world,
 		Horizon:     s.horizon,

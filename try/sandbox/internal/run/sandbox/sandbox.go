@@ -115,6 +115,7 @@ type campaign struct {
 	installLog   []string                     // begins the log of each reference run
 
 	explained map[string][]*protocol.Unreachable // see explain
+	variants  map[string]*variant                // see variantOf
 
 	earlyInput *manifest.Input // of the first OpenRequest, until its set-up takes it
 

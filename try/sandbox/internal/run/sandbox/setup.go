@@ -85,7 +85,8 @@ func (u *setUp) attempt() error {
 func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 	s.opened = q
 	s.explained = map[string][]*protocol.Unreachable{}
-	s.out.Send(&protocol.Opened{
+	s.variants = map[string]*variant{}
+	opened := &protocol.Opened{
 		Snapshot:       s.start,
 		Isolated:       s.isolated,
 		Version:        s.kinds.ServerVersion(),
@@ -96,7 +97,9 @@ func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 		KeepsFiles:     s.mountErr != nil,
 		VirtualClock:   s.world.Virtual(),
 		Kinds:          s.describeKinds(q.DescribedKinds),
-	})
+	}
+	s.describeEdits(opened)
+	s.out.Send(opened)
 }
 
 // describeKinds returns the value of Opened.kinds.

@@ -56,7 +56,15 @@ func (all Steps) UpTo(number int32) Steps {
 	if number == 0 {
 		return all
 	}
-	return all[:number]
+	return all[:min(int(number), len(all))]
+}
+
+// Before returns the workload that ends before the step with this number, or all of it for 0.
+func (all Steps) Before(number int32) Steps {
+	if number == 0 {
+		return all
+	}
+	return all[:min(int(number)-1, len(all))]
 }
 
 // IsDeletion reports whether the step with this number, counting from 1, deletes an object.
