@@ -252,7 +252,8 @@ void AddUp(Result& result) {
   for (auto* figures :
        {result.mutable_figures(), campaign.mutable_faults(), campaign.mutable_forgiven(),
         campaign.mutable_unjudged(), campaign.mutable_call_sites(), campaign.mutable_steps(),
-        campaign.mutable_fault_kinds(), campaign.mutable_derived_fields(), campaign.mutable_skipped_fields()}) {
+        campaign.mutable_fault_kinds(), campaign.mutable_derived_fields(),
+        campaign.mutable_skipped_fields()}) {
     Fold(
         *figures, [](const Figure& one) { return one.name(); },
         [](const Figure& one, Figure& sum) { sum.set_value(sum.value() + one.value()); });

@@ -26,7 +26,7 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
                                     write.source()),
             .was = "leaves " + fields + " alone",
             .now = "changes " + fields,
-            .edit = absl::StrCat("model/passes/", file, ": the `fields` of ",
+            .edit = absl::StrCat("model/catalog/", file, ": the `fields` of ",
                                  WriteNames(write.writes))};
   });
 }

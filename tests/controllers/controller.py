@@ -14,6 +14,7 @@ import combined_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import dispatching  # noqa: F401
+import edit_bugs  # noqa: F401
 import error_bugs  # noqa: F401
 import expiry_bugs  # noqa: F401
 import failure_bugs  # noqa: F401

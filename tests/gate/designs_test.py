@@ -48,7 +48,7 @@ def test_a_whole_design_has_exactly_the_known_holes(gate, design):
 def test_a_hole_fails_the_gate_and_the_search_goes_on(gate):
     printed = gate.report(1, "gate --design newer --faults-max 2 --fail-fast "
                           "migration-deleted-foreground --json gate.json --junit gate.xml")
-    assert "verdict: holes; the design has 2 known holes and no other violation" in printed
+    assert "verdict: holes; the design has 3 known holes and no other violation" in printed
     assert re.search("HOLE +neither the operator nor a deletion", printed), printed
     assert re.search("holds +no SQL is applied twice", printed), printed
     result = json.loads((gate.directory / "gate.json").read_text())

@@ -25,13 +25,13 @@
 #include "try/commands/question.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
+#include "try/init/namespaces.h"
 #include "try/init/nodes.h"
 #include "try/init/program.h"
 #include "try/init/samples.h"
 #include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
 #include "try/state/targets.h"
-#include "try/init/namespaces.h"
 
 namespace try_ {
 namespace {
@@ -42,7 +42,7 @@ using config::Sample;
 using config::Survey;
 using config::Words;
 using config::YamlScalar;
-using Changes = std::vector<config::Change>;
+using PlannedChanges = std::vector<config::Change>;
 
 // A program or a sample that the user can choose.
 struct Choice {
@@ -204,7 +204,7 @@ struct Setup {
   Survey survey;
   Words paths;  // The user's samples, and then the files that `init` has added.
   Sample sample = {};
-  Changes changes = {};  // None until the sample works.
+  PlannedChanges changes = {};  // None until the sample works.
 };
 
 Words ComplaintsIn(const Reference& reference) {
@@ -389,12 +389,12 @@ std::string WhyOmitted(const Attempt& with_change, const Attempt& before) {
 // Gives `setup` its changes, and keeps those that work. `attempt` becomes that with all of those.
 void AddChanges(const Program& program, const config::Repository& files, const InitOptions& options,
                 Setup& setup, Attempt& attempt) {
-  const Changes all = config::ChangesFor(setup.sample, setup.survey);
+  const PlannedChanges all = config::ChangesFor(setup.sample, setup.survey);
   setup.changes = all;
   if (options.no_check) return;
   for (config::Change& change : setup.changes) change.why_omitted = "Not tried:";
   if (!attempt.problem.empty()) return;
-  const auto try_with = [&](const Changes& changes) {
+  const auto try_with = [&](const PlannedChanges& changes) {
     Setup more = setup;
     more.changes = changes;
     const Attempt next = RunAttempt(program, more, files, options);
@@ -408,7 +408,7 @@ void AddChanges(const Program& program, const config::Repository& files, const I
     const bool lacks_deletion = all[at].kind == config::Change::Kind::kRecreation &&
                                 !setup.changes[at - 1].why_omitted.empty();
     if (lacks_deletion) break;
-    Changes changes = setup.changes;
+    PlannedChanges changes = setup.changes;
     changes[at] = all[at];
     const std::string reason = try_with(changes);
     setup.changes[at].why_omitted = reason;
@@ -495,7 +495,8 @@ absl::StatusOr<InitOptions> InWatchedNamespace(InitOptions options, const config
                                                const Survey& survey) {
   ASSIGN_OR_RETURN(const Setup setup, SetupOf(survey, files, options.samples));
   ASSIGN_OR_RETURN(std::vector<config::Yaml> objects, config::ObjectsOf(setup.sample));
-  const auto moved = config::MoveToWatchedNamespace(setup.sample.object, std::move(objects), survey);
+  const auto moved =
+      config::MoveToWatchedNamespace(setup.sample.object, std::move(objects), survey);
   if (!moved) return options;
   ASSIGN_OR_RETURN(const std::string copy, WriteNewFile("stopgap-sample", moved->text));
   base::Warn(absl::StrCat("wrote ", copy, ", which has the sample in the namespace ",

@@ -37,8 +37,8 @@ std::string ScheduleTextOf(const SearchView& search, const Cause& cause,
   const RunResult& run = search.exploration.results[cause.results[0]];
   const std::optional<BrokenStep>& broken = search.reference.broken_step;
   const RunRecord& without_faults = broken ? *broken->run : *search.reference.run;
-  schedule::Schedule schedule = RecordedScheduleOf(
-      *run.run, without_faults, search.session.pool(), search.session.snapshots());
+  schedule::Schedule schedule = RecordedScheduleOf(*run.run, without_faults, search.session.pool(),
+                                                   search.session.snapshots());
   schedule.set_harm(HarmIdOf(run.Leading(), RedactorOf(search.session)));
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.session.campaign();
@@ -87,13 +87,14 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   for (const std::string& problem : all.problems()) absl::StrAppend(&problems, problem, "\n\n");
   const std::string triggers = TriggersText(all, options.config);
   if (options.is_verbose) {
-    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), EditsText(all), UnjudgedText(all), table,
-                                report, "\n", reports::RenderTerminal(all)));
+    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), EditsText(all),
+                                UnjudgedText(all), table, report, "\n",
+                                reports::RenderTerminal(all)));
   } else {
     const std::string coverage = reports::CoverageLine(all.campaign());
     reports::Print(absl::StrCat(FindingsText(all), problems, triggers, WorkloadsText(workloads),
-                                coverage, coverage.empty() ? "" : "\n", EditsText(all), UnjudgedText(all),
-                                OmissionsText(workloads), vacuous, table, report,
+                                coverage, coverage.empty() ? "" : "\n", EditsText(all),
+                                UnjudgedText(all), OmissionsText(workloads), vacuous, table, report,
                                 "verdict: ", all.headline(), "\n"));
   }
 

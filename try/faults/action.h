@@ -12,7 +12,16 @@
 namespace try_ {
 
 // The groups by which users select actions.
-enum class Family : uint8_t { kRestarts, kApi, kWatches, kLeaders, kPods, kNodes, kConcurrency, kInputs };
+enum class Family : uint8_t {
+  kRestarts,
+  kApi,
+  kWatches,
+  kLeaders,
+  kPods,
+  kNodes,
+  kConcurrency,
+  kInputs
+};
 
 struct FaultAction {
   const char* name;  // The value of Fault.action, and the only name that users see.

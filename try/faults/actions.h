@@ -57,7 +57,7 @@ inline constexpr std::array kFaultActions = {
     &kConflict,        &kRejectedWrite,     &kDeletedChild, &kUndoneWrite,   &kSecondProcess,
     &kSlowList,        &kFailedPod,         &kFailedJob,    &kLostJob,       &kDeletedInputs,
     &kLostPods,        &kLostNode,          &kApiOutage,    &kBrokenRollout, &kPendingPods,
-    &kUnreadyPod,      &kDerivedEdit, &kPrunedJob, &kBusyCluster};
+    &kUnreadyPod,      &kDerivedEdit,       &kPrunedJob,    &kBusyCluster};
 
 // The number of races without --thorough. The oracles use the same runs to find values that vary.
 // If half of all orders show a bug, six orders miss that bug with a probability of 1/64.

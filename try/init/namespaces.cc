@@ -14,7 +14,8 @@ namespace {
 using Names = std::vector<std::string>;
 
 // Returns the container's variables and flags, by the letters of their names in lowercase.
-std::map<std::string, std::string> SettingsOfContainer(const Yaml& container, const std::string& own) {
+std::map<std::string, std::string> SettingsOfContainer(const Yaml& container,
+                                                       const std::string& own) {
   std::map<std::string, std::string> settings;
   const auto add = [&](std::string name, const std::string& value) {
     std::erase_if(name, [](char c) { return !absl::ascii_isalpha(c); });
@@ -69,7 +70,8 @@ std::optional<MovedSample> MoveToWatchedNamespace(const Yaml& sample, std::vecto
   if (moved.name_space.empty() || std::ranges::any_of(survey.definitions, is_of_cluster))
     return std::nullopt;
   for (Yaml& object : objects) {
-    const bool is_namespaced = At(object, {"kind"}) != "Namespace" && At(object, {"kind"}) != "Node";
+    const bool is_namespaced =
+        At(object, {"kind"}) != "Namespace" && At(object, {"kind"}) != "Node";
     if (is_namespaced && NamespaceOf(object, survey) == current)
       object["metadata"]["namespace"] = moved.name_space;
     absl::StrAppend(&moved.text, "---\n",

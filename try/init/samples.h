@@ -3,9 +3,9 @@
 #ifndef TRY_INIT_SAMPLES_H_
 #define TRY_INIT_SAMPLES_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
-#include <cstdint>
 
 #include "try/init/survey.h"
 

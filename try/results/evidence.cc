@@ -17,13 +17,13 @@
 #include "reports/render/page.h"
 #include "reports/render/schedule_directory.h"
 #include "reports/result.h"
+#include "try/faults/edits.h"
 #include "try/oracles/json.h"
 #include "try/results/missing_features.h"
 #include "try/results/run_names.h"
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
-#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {

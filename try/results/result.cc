@@ -18,6 +18,7 @@
 #include "reports/result.h"
 #include "try/config/campaign.h"
 #include "try/config/edit.h"
+#include "try/faults/edits.h"
 #include "try/faults/selection.h"
 #include "try/results/evidence.h"
 #include "try/results/missing_features.h"
@@ -31,7 +32,6 @@
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
 #include "try/state/targets.h"
-#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {
@@ -134,7 +134,8 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
     absl::StrAppend(&key, fault.action(), injected.holder, fault.code(), fault.pod(),
-                    fault.seconds(), PlaceKeyOf(injected), fault.edit().patch(), fault.edit().is_reverted() ? "reverted" : "");
+                    fault.seconds(), PlaceKeyOf(injected), fault.edit().patch(),
+                    fault.edit().is_reverted() ? "reverted" : "");
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);

@@ -86,8 +86,8 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   if (is_one_of(
           {kInvariant, kRepeated, kDeleted, kAbandoned, kOutage, kDisruptionBudget, kDisruption}))
     return Harm::kIrreversible;
-  if (is_one_of(
-          {kDeposed, kPanic, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
+  if (is_one_of({kDeposed, kPanic, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating,
+                 kLeaderless}))
     return Harm::kStuck;
   if (is_one_of({kUnmetCondition, kUnmetExpectation})) return Harm::kUnmetEvidence;
   if (OracleOf(one) == OracleKind::kRecovery) return Harm::kStuck;

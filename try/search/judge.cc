@@ -7,11 +7,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "try/config/campaign.h"
+#include "try/faults/edits.h"
 #include "try/search/guesses.h"
 #include "try/search/injected.h"
 #include "try/search/redactor.h"
 #include "try/search/replayer.h"
-#include "try/faults/edits.h"
 
 namespace try_ {
 namespace {
@@ -33,7 +33,8 @@ void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
 // Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
 // differences then have roots of their own.
 void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
-  run.roots = RootsOf(*run.run, run.differences, run.BaselineOr(*reference_.run), session_.snapshots());
+  run.roots =
+      RootsOf(*run.run, run.differences, run.BaselineOr(*reference_.run), session_.snapshots());
   for (int at = 0; at < session_.campaign().rules_size() && !run.roots.empty(); ++at) {
     const config::Match& match = session_.campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
@@ -83,7 +84,8 @@ Verdict Judge::VerdictOn(const RunRecord& record, const InjectedFaults& faults) 
     return reference_.oracle->Check(record, faults);
   const Fault& edit = record.request.faults[0];
   Variant& variant = variants_.try_emplace(edit, edit, session_).first->second;
-  if (variant.oracle == nullptr) return {.differences = {}, .rules = {}, .obstacle = "the variant does not converge"};
+  if (variant.oracle == nullptr)
+    return {.differences = {}, .rules = {}, .obstacle = "the variant does not converge"};
   Verdict verdict = variant.oracle->Check(variant.runner.WithoutEdit(record), faults);
   verdict.baseline = variant.without_faults;
   return verdict;
@@ -104,8 +106,8 @@ RunResult Judge::ResultOf(const RunRecord& record, const std::string& shown_id) 
                    .faults = faults,
                    .unjudged = verdict.unjudged,
                    .forgiven = verdict.forgiven,
- .baseline = verdict.baseline,
- .obstacle = verdict.obstacle};
+                   .baseline = verdict.baseline,
+                   .obstacle = verdict.obstacle};
   AcceptKnownBugs(shown_id, run);
   DoubtGuesses(shown_id, run);
   for (const Difference& one : run.differences) {
@@ -207,8 +209,7 @@ std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
     error.Update(runs.status());
     for (const RunRecord* followed : runs.value_or(std::vector<const RunRecord*>())) {
       session_.judging_runner().Allow(session_.campaign().judging_runs_max());
-      const std::vector<RunResult> parts =
-          PartsOf(*followed, saved.finding_id);
+      const std::vector<RunResult> parts = PartsOf(*followed, saved.finding_id);
       if (!parts[0].obstacle.empty()) {
         error.Update(absl::FailedPreconditionError(parts[0].obstacle));
         continue;

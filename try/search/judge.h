@@ -4,11 +4,11 @@
 #ifndef TRY_SEARCH_JUDGE_H_
 #define TRY_SEARCH_JUDGE_H_
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
-#include <map>
-#include <memory>
 
 #include "try/search/reference.h"
 #include "try/search/variant_runner.h"

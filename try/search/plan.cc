@@ -6,9 +6,9 @@
 
 #include "absl/algorithm/container.h"
 #include "base/hash.h"
-#include "try/state/targets.h"
 #include "try/faults/edits.h"
 #include "try/oracles/checks/idle_deletion.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

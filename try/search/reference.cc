@@ -292,7 +292,8 @@ absl::Status FillReference(Session& session, Reference& reference) {
   RETURN_IF_ERROR(AdoptWorkingSteps(session, reference));
   const RunRecord& run = *reference.run;
   SnapshotStore& snapshots = session.snapshots();
-  reference.oracle = LearnOracle(run, EndlessDeletionsIn(run, session), session.judging_runner(), snapshots, session);
+  reference.oracle = LearnOracle(run, EndlessDeletionsIn(run, session), session.judging_runner(),
+                                 snapshots, session);
   if (session.was_interrupted()) return absl::CancelledError("interrupted");
   FocusByNames(run, session);
   PlanExperiments(run, snapshots, session, *reference.oracle);
@@ -311,7 +312,8 @@ absl::Status FillReference(Session& session, Reference& reference) {
 
 }  // namespace
 
-std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, StuckDeletions endless_deletions, Runner& runner, SnapshotStore& snapshots, Session& session) {
+std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, StuckDeletions endless_deletions,
+                                    Runner& runner, SnapshotStore& snapshots, Session& session) {
   const config::Campaign& campaign = session.campaign();
   const auto on_suspicion = [&suspicion = session.activity().suspicion](const Difference& one) {
     if (suspicion.empty()) suspicion = TitleOf(one);
@@ -323,15 +325,15 @@ std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, StuckDeletions endless
           .rules = RulesOf(campaign),
           .horizon_seconds = static_cast<uint32_t>(config::Milliseconds(campaign.horizon()) / 1000),
           .creation_fields = Texts(std::from_range, session.opened().creation_fields()),
-.endless_deletions = std::move(endless_deletions),
+          .endless_deletions = std::move(endless_deletions),
           .on_suspicion = on_suspicion});
 }
 
-void PlanExperiments(const RunRecord& run, SnapshotStore& snapshots, const Session& session, Oracle& oracle) {
+void PlanExperiments(const RunRecord& run, SnapshotStore& snapshots, const Session& session,
+                     Oracle& oracle) {
   const auto runs_of = [&](std::vector<std::string> faults) {
-    const Planner planner(
-        snapshots,
-        {.faults = std::move(faults), .has_images = !session.campaign().images().empty()});
+    const Planner planner(snapshots, {.faults = std::move(faults),
+                                      .has_images = !session.campaign().images().empty()});
     return planner.Extensions(planner.InputFor(run));
   };
   oracle.bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));

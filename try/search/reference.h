@@ -4,17 +4,17 @@
 #define TRY_SEARCH_REFERENCE_H_
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
-#include <optional>
 
 #include "absl/status/status.h"
 #include "try/oracles/oracle.h"
 #include "try/oracles/reference/health.h"
 #include "try/oracles/reference/success.h"
-#include "try/search/session.h"
 #include "try/search/broken_step.h"
+#include "try/search/session.h"
 
 namespace try_ {
 

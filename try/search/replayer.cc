@@ -11,8 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "try/search/schedule.h"
-#include "try/state/targets.h"
 #include "try/search/variant_runner.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {
@@ -70,7 +70,9 @@ bool JoinsPrevious(const Faults& faults, size_t index) {
 }
 
 Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options)
-    : runner_(runner), snapshots_(snapshots), planner_(snapshots, WithoutSampling(std::move(options))) {}
+    : runner_(runner),
+      snapshots_(snapshots),
+      planner_(snapshots, WithoutSampling(std::move(options))) {}
 
 // Many fixes replace a generated name by a fixed one, so a new name counts if no write has the old.
 std::vector<RunRequest> Replayer::Candidates(const RunRecord& run, const Faults& wanted,

@@ -117,8 +117,10 @@ RunOrder OrderAlone(const Plan& plan, std::optional<size_t> runs_max) {
 
 Selection SelectRuns(const Plan& plan, const RunOrder& order, const Reference& reference,
                      Session& session) {
-  Selection selection = {
-      .rated = plan.rated(), .order = order.indexes, .is_limited = order.is_limited, .derived_fields = plan.derived_fields()};
+  Selection selection = {.rated = plan.rated(),
+                         .order = order.indexes,
+                         .is_limited = order.is_limited,
+                         .derived_fields = plan.derived_fields()};
   std::vector<RunRequest> runs;
   for (const size_t i : order.indexes) runs.push_back(plan.first().at(i));
   if (reference.permits_faults) ExplainUnplanned(plan, runs, reference, session, selection);

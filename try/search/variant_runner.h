@@ -1,5 +1,5 @@
-// Presents the runs that begin with one derived edit as those of an ordinary workload with one step,
-// so that the planner and the oracles need not know of variants.
+// Presents the runs that begin with one derived edit as those of an ordinary workload with one
+// step, so that the planner and the oracles need not know of variants.
 
 #ifndef TRY_SEARCH_VARIANT_RUNNER_H_
 #define TRY_SEARCH_VARIANT_RUNNER_H_

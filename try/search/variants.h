@@ -34,9 +34,9 @@ class Variants {
   const RunRecord& reference_;
   Session& session_;
   Texts fields_;
-  std::vector<RunRequest> creations_;  // The planned runs that create a variant.
+  std::vector<RunRequest> creations_;                     // The planned runs that create a variant.
   std::map<RunRequest, std::vector<RunRequest>> faults_;  // For the first of them.
-  Texts reached_;        // The call sites and kinds of the reference run and of those.
+  Texts reached_;  // The call sites and kinds of the reference run and of those.
   size_t runs_left_ = SIZE_MAX;
 };
 

@@ -9,11 +9,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
 #include "try/oracles/reference/errors.h"
 #include "try/oracles/reference/readiness.h"
-#include "base/check.h"
 
 namespace try_ {
 namespace {

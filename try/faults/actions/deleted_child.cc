@@ -1,8 +1,8 @@
 // Another actor deletes an object that the controller has just written, or waits until the
 // controller is idle.
 
-#include <string>
 #include <set>
+#include <string>
 
 #include "try/faults/actions.h"
 #include "try/faults/pod_table.h"

@@ -29,14 +29,14 @@ std::string DescribeDerivedEdit(const Fault& fault) {
   const std::string sample = TitleOf(SampleOf(edit));
   const bool removes = edit.value() == "null";
   if (!edit.is_reverted()) {
-    return removes ? absl::StrCat("the user removes ", edit.field(), " from ", sample)
-                   : absl::StrCat("the user sets ", edit.field(), " of ", sample, " to ",
-                                  edit.value());
+    return removes
+               ? absl::StrCat("the user removes ", edit.field(), " from ", sample)
+               : absl::StrCat("the user sets ", edit.field(), " of ", sample, " to ", edit.value());
   }
-  return removes ? absl::StrCat(sample, " is created without ", edit.field(),
-                                ", and the user adds it")
-                 : absl::StrCat(sample, " is created with ", edit.field(), ": ", edit.value(),
-                                ", and the user takes that back");
+  return removes
+             ? absl::StrCat(sample, " is created without ", edit.field(), ", and the user adds it")
+             : absl::StrCat(sample, " is created with ", edit.field(), ": ", edit.value(),
+                            ", and the user takes that back");
 }
 
 }  // namespace

@@ -10,7 +10,8 @@
 namespace try_ {
 
 // Returns a kPanic with its source line as `found`, if the run has one and `usual` has none.
-Differences NewPanicIn(const RunRecord& run, const RunRecord& usual, const SnapshotStore& snapshots);
+Differences NewPanicIn(const RunRecord& run, const RunRecord& usual,
+                       const SnapshotStore& snapshots);
 
 // Returns a kRejected for each write that validation has rejected, and that never succeeds later.
 // Its `write` is an index in `run`.

@@ -131,7 +131,8 @@ bool IsRequestedEntry(const Difference& one, const std::vector<const ObjectView*
   if (map == 0 || one.expected.empty()) return false;
   const std::string entry = one.field.substr(one.field.find('.', map + sizeof "metadata") + 1);
   const std::string key = absl::StrCat("\"", absl::StrReplaceAll(entry, {{"\\.", "."}}), "\":");
-  return std::ranges::any_of(samples, [&](const ObjectView* sample) { return sample->spec().contains(key); });
+  return std::ranges::any_of(
+      samples, [&](const ObjectView* sample) { return sample->spec().contains(key); });
 }
 
 // A controller may keep data, and the earlier versions of a configuration.

@@ -42,7 +42,8 @@ Difference PathDependence(const Difference& one, int64_t step);
 struct EditedAndDirect {
   StepEnd edited, direct;  // Both must exist, and so must the step before the edit.
 
-  // Returns whether an edited sample lacks the success of its direct creation, or reports a problem.
+  // Returns whether an edited sample lacks the success of its direct creation, or reports a
+  // problem.
   bool IsRefusedByStatus(SnapshotStore& snapshots) const;
 
   // Returns whether a result of CompareResults has Qualifier::kIgnoredEdit. `creation_fields` are

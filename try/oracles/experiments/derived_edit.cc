@@ -19,8 +19,7 @@ namespace {
 constexpr char kVariantFails[] = "the variant does not work when it is created directly";
 
 bool HasNewErrors(const RunRecord& run, const RunRecord& reference) {
-  return run.end != RunRecord::End::kConverged ||
-         ErrorsIn(run).size() > ErrorsIn(reference).size();
+  return run.end != RunRecord::End::kConverged || ErrorsIn(run).size() > ErrorsIn(reference).size();
 }
 
 bool CreatesChildAtFirst(const RunRecord& run) {
@@ -61,7 +60,11 @@ class EditExaminer {
  public:
   EditExaminer(const RunRecord& run, const RunRecord& reference, const EditOptions& options,
                Runner& runner, SnapshotStore& snapshots)
-      : run_(run), reference_(reference), options_(options), runner_(runner), snapshots_(snapshots) {}
+      : run_(run),
+        reference_(reference),
+        options_(options),
+        runner_(runner),
+        snapshots_(snapshots) {}
 
   EditFindings Examine() {
     const bool is_reverted = EditOf(run_.request)->is_reverted();
@@ -148,7 +151,8 @@ class EditExaminer {
   void EraseVarying(const RunRecord& creation, const RunRecord& other, Differences& differences) {
     for (const Difference& varying : CompareResults({creation, 0}, {other, 0}, snapshots_)) {
       std::erase_if(differences, [&](const Difference& one) {
-        const bool has_generated_name = varying.field.empty() && one.object.kind == varying.object.kind;
+        const bool has_generated_name =
+            varying.field.empty() && one.object.kind == varying.object.kind;
         return has_generated_name || (one.object == varying.object &&
                                       GenericPath(one.field) == GenericPath(varying.field));
       });

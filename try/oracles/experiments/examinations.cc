@@ -20,8 +20,7 @@ void Examinations::Limit(size_t steps_max, Runner& unlimited) {
 
 const StepFindings& Examinations::StepsIn(Examination& one) {
   if (!one.steps) {
-    one.steps =
-        ExamineSteps(reference_, options_, one.steps_max, one.alternatives, snapshots_);
+    one.steps = ExamineSteps(reference_, options_, one.steps_max, one.alternatives, snapshots_);
   }
   return *one.steps;
 }

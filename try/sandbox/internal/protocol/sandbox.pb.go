@@ -148,7 +148,7 @@ func (x Trigger_Moment) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Trigger_Moment.Descriptor instead.
 func (Trigger_Moment) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type WriteRecord_Writer int32
@@ -200,7 +200,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type Unreachable_Protocol int32
@@ -252,7 +252,7 @@ func (x Unreachable_Protocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Unreachable_Protocol.Descriptor instead.
 func (Unreachable_Protocol) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Obstacle_Kind int32
@@ -310,7 +310,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -363,7 +363,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type Streak_End int32
@@ -412,7 +412,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type Ended_Reason int32
@@ -467,7 +467,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51, 0}
 }
 
 type Failure_Source int32
@@ -526,7 +526,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56, 0}
 }
 
 type Facts_Field_Type int32
@@ -575,7 +575,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{61, 0, 0}
 }
 
 type Request struct {
@@ -1309,9 +1309,11 @@ type RunRequest struct {
 	// The workload's steps with these numbers, from 1, do nothing. The others keep their numbers.
 	OmittedSteps []int32 `protobuf:"varint,25,rep,packed,name=omitted_steps,json=omittedSteps,proto3" json:"omitted_steps,omitempty"`
 	// Unless it is 0, the workload ends after the step with this number.
-	LastStep      int32 `protobuf:"varint,26,opt,name=last_step,json=lastStep,proto3" json:"last_step,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LastStep int32 `protobuf:"varint,26,opt,name=last_step,json=lastStep,proto3" json:"last_step,omitempty"`
+	// Unless it is 0, the workload ends before the step with this number. A derived edit ignores it.
+	FirstOmittedStep int32 `protobuf:"varint,27,opt,name=first_omitted_step,json=firstOmittedStep,proto3" json:"first_omitted_step,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
@@ -1473,6 +1475,13 @@ func (x *RunRequest) GetOmittedSteps() []int32 {
 func (x *RunRequest) GetLastStep() int32 {
 	if x != nil {
 		return x.LastStep
+	}
+	return 0
+}
+
+func (x *RunRequest) GetFirstOmittedStep() int32 {
+	if x != nil {
+		return x.FirstOmittedStep
 	}
 	return 0
 }
@@ -1919,7 +1928,8 @@ type Fault struct {
 	Call         string `protobuf:"bytes,19,opt,name=call,proto3" json:"call,omitempty"`                          // A Call.text. The action then fails that call, and not the API server's.
 	// After a crash, the controller's Pods are deleted and get successors. Otherwise only their
 	// containers restart. A shutdown and an upgrade always replace them.
-	ReplacesPod   bool `protobuf:"varint,16,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
+	ReplacesPod   bool  `protobuf:"varint,16,opt,name=replaces_pod,json=replacesPod,proto3" json:"replaces_pod,omitempty"`
+	Edit          *Edit `protobuf:"bytes,20,opt,name=edit,proto3" json:"edit,omitempty"` // Of the action "derived-edit", which must be the first of its run.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2087,6 +2097,92 @@ func (x *Fault) GetReplacesPod() bool {
 	return false
 }
 
+func (x *Fault) GetEdit() *Edit {
+	if x != nil {
+		return x.Edit
+	}
+	return nil
+}
+
+// A change of one field of a sample. It turns the sample into a *variant*.
+type Edit struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Object string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"` // KIND.GROUP/NAME or KIND.GROUP/NAMESPACE/NAME.
+	Field  string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`   // "spec.cache.replicas".
+	Value  string                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`   // In JSON; "null" removes the field.
+	Patch  string                 `protobuf:"bytes,4,opt,name=patch,proto3" json:"patch,omitempty"`   // The same change as a JSON merge patch.
+	// The run creates the variant, and its only step restores the sample. Otherwise it creates the
+	// sample, and that step applies `patch`.
+	IsReverted    bool `protobuf:"varint,5,opt,name=is_reverted,json=isReverted,proto3" json:"is_reverted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Edit) Reset() {
+	*x = Edit{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Edit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Edit) ProtoMessage() {}
+
+func (x *Edit) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Edit.ProtoReflect.Descriptor instead.
+func (*Edit) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Edit) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *Edit) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *Edit) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Edit) GetPatch() string {
+	if x != nil {
+		return x.Patch
+	}
+	return ""
+}
+
+func (x *Edit) GetIsReverted() bool {
+	if x != nil {
+		return x.IsReverted
+	}
+	return false
+}
+
 // The time at which a fault's action begins. A trigger occurs at most once in a run.
 type Trigger struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2099,7 +2195,7 @@ type Trigger struct {
 
 func (x *Trigger) Reset() {
 	*x = Trigger{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2207,7 @@ func (x *Trigger) String() string {
 func (*Trigger) ProtoMessage() {}
 
 func (x *Trigger) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2220,7 @@ func (x *Trigger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trigger.ProtoReflect.Descriptor instead.
 func (*Trigger) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Trigger) GetMoment() Trigger_Moment {
@@ -2160,7 +2256,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2268,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2281,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Call) GetText() string {
@@ -2213,7 +2309,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2321,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2334,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Position) GetWrites() uint32 {
@@ -2270,7 +2366,7 @@ type Injection struct {
 
 func (x *Injection) Reset() {
 	*x = Injection{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2378,7 @@ func (x *Injection) String() string {
 func (*Injection) ProtoMessage() {}
 
 func (x *Injection) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2391,7 @@ func (x *Injection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Injection.ProtoReflect.Descriptor instead.
 func (*Injection) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Injection) GetPosition() *Position {
@@ -2341,7 +2437,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2449,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2462,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Start) GetPosition() *Position {
@@ -2421,7 +2517,7 @@ type RunningPod struct {
 
 func (x *RunningPod) Reset() {
 	*x = RunningPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2529,7 @@ func (x *RunningPod) String() string {
 func (*RunningPod) ProtoMessage() {}
 
 func (x *RunningPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2542,7 @@ func (x *RunningPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
 func (*RunningPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RunningPod) GetName() string {
@@ -2505,15 +2601,18 @@ type Opened struct {
 	Webhooks []string `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
 	// Whether the controller runs on the host's file system, where a crash discards only its HOME,
 	// its TMPDIR and its volumes.
-	KeepsFiles    bool                   `protobuf:"varint,9,opt,name=keeps_files,json=keepsFiles,proto3" json:"keeps_files,omitempty"`
-	Kinds         map[string]*FieldNames `protobuf:"bytes,10,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Those of OpenRequest.described_kinds that are served.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeepsFiles bool                   `protobuf:"varint,9,opt,name=keeps_files,json=keepsFiles,proto3" json:"keeps_files,omitempty"`
+	Kinds      map[string]*FieldNames `protobuf:"bytes,10,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Those of OpenRequest.described_kinds that are served.
+	Edits      []*Edit                `protobuf:"bytes,11,rep,name=edits,proto3" json:"edits,omitempty"`                                                                           // Those that the samples and their CRDs suggest, the most varied first.
+	// "KIND PATH" for each field that a sample's CRD describes or marks as applying only at creation.
+	CreationFields []string `protobuf:"bytes,12,rep,name=creation_fields,json=creationFields,proto3" json:"creation_fields,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2624,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2637,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -2611,6 +2710,20 @@ func (x *Opened) GetKinds() map[string]*FieldNames {
 	return nil
 }
 
+func (x *Opened) GetEdits() []*Edit {
+	if x != nil {
+		return x.Edits
+	}
+	return nil
+}
+
+func (x *Opened) GetCreationFields() []string {
+	if x != nil {
+		return x.CreationFields
+	}
+	return nil
+}
+
 // The names of the fields in a kind's schema, at any depth, sorted. "NAME.*" stands for the fields
 // within NAME that the schema leaves open, and "*" for those of the spec or the status.
 type FieldNames struct {
@@ -2622,7 +2735,7 @@ type FieldNames struct {
 
 func (x *FieldNames) Reset() {
 	*x = FieldNames{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2747,7 @@ func (x *FieldNames) String() string {
 func (*FieldNames) ProtoMessage() {}
 
 func (x *FieldNames) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2760,7 @@ func (x *FieldNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldNames.ProtoReflect.Descriptor instead.
 func (*FieldNames) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FieldNames) GetNames() []string {
@@ -2670,7 +2783,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2682,7 +2795,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +2808,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2788,7 +2901,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2913,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2926,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -3044,7 +3157,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3169,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3182,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Frame) GetFunction() string {
@@ -3111,7 +3224,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3123,7 +3236,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3136,7 +3249,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -3210,7 +3323,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3335,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3348,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -3358,7 +3471,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3483,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3496,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -3426,7 +3539,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3551,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3564,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -3470,7 +3583,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3482,7 +3595,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3495,7 +3608,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -3556,7 +3669,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3681,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3694,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -3765,7 +3878,7 @@ type Premise struct {
 
 func (x *Premise) Reset() {
 	*x = Premise{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3777,7 +3890,7 @@ func (x *Premise) String() string {
 func (*Premise) ProtoMessage() {}
 
 func (x *Premise) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3790,7 +3903,7 @@ func (x *Premise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Premise.ProtoReflect.Descriptor instead.
 func (*Premise) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Premise) GetInvariant() string {
@@ -3828,7 +3941,7 @@ type StuckPod struct {
 
 func (x *StuckPod) Reset() {
 	*x = StuckPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3840,7 +3953,7 @@ func (x *StuckPod) String() string {
 func (*StuckPod) ProtoMessage() {}
 
 func (x *StuckPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +3966,7 @@ func (x *StuckPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckPod.ProtoReflect.Descriptor instead.
 func (*StuckPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StuckPod) GetName() string {
@@ -3898,7 +4011,7 @@ type Guess struct {
 
 func (x *Guess) Reset() {
 	*x = Guess{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +4023,7 @@ func (x *Guess) String() string {
 func (*Guess) ProtoMessage() {}
 
 func (x *Guess) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4036,7 @@ func (x *Guess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guess.ProtoReflect.Descriptor instead.
 func (*Guess) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Guess) GetCall() string {
@@ -3972,7 +4085,7 @@ type Unreachable struct {
 
 func (x *Unreachable) Reset() {
 	*x = Unreachable{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4097,7 @@ func (x *Unreachable) String() string {
 func (*Unreachable) ProtoMessage() {}
 
 func (x *Unreachable) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4110,7 @@ func (x *Unreachable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreachable.ProtoReflect.Descriptor instead.
 func (*Unreachable) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Unreachable) GetHost() string {
@@ -4073,7 +4186,7 @@ type Impact struct {
 
 func (x *Impact) Reset() {
 	*x = Impact{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4085,7 +4198,7 @@ func (x *Impact) String() string {
 func (*Impact) ProtoMessage() {}
 
 func (x *Impact) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4098,7 +4211,7 @@ func (x *Impact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impact.ProtoReflect.Descriptor instead.
 func (*Impact) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Impact) GetWrites() uint32 {
@@ -4148,7 +4261,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4160,7 +4273,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4173,7 +4286,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -4202,7 +4315,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4327,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4340,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -4274,7 +4387,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4286,7 +4399,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4299,7 +4412,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -4384,7 +4497,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4396,7 +4509,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4409,7 +4522,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ServiceView) GetNamespace() string {
@@ -4447,7 +4560,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4459,7 +4572,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4472,7 +4585,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -4528,7 +4641,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4653,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4666,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -4675,7 +4788,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4687,7 +4800,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4700,7 +4813,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Condition) GetType() string {
@@ -4750,7 +4863,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4762,7 +4875,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4775,7 +4888,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -4811,7 +4924,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4936,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4949,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -4873,7 +4986,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4885,7 +4998,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4898,7 +5011,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -4944,7 +5057,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5069,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5082,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -5021,7 +5134,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5033,7 +5146,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5046,7 +5159,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -5083,7 +5196,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5095,7 +5208,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5108,7 +5221,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -5157,7 +5270,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5282,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5295,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -5259,7 +5372,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5271,7 +5384,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5284,7 +5397,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -5355,7 +5468,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5367,7 +5480,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5380,7 +5493,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{50}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -5587,7 +5700,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5599,7 +5712,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5612,7 +5725,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{51}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -5671,7 +5784,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5683,7 +5796,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5696,7 +5809,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -5833,7 +5946,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5845,7 +5958,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5858,7 +5971,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -5932,7 +6045,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5944,7 +6057,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5957,7 +6070,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{54}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -6015,7 +6128,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6027,7 +6140,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6040,7 +6153,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{55}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -6109,7 +6222,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6234,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6247,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{56}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -6268,7 +6381,7 @@ type CreatedObject struct {
 
 func (x *CreatedObject) Reset() {
 	*x = CreatedObject{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6280,7 +6393,7 @@ func (x *CreatedObject) String() string {
 func (*CreatedObject) ProtoMessage() {}
 
 func (x *CreatedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6293,7 +6406,7 @@ func (x *CreatedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatedObject.ProtoReflect.Descriptor instead.
 func (*CreatedObject) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{57}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CreatedObject) GetKey() string {
@@ -6329,7 +6442,7 @@ type OwnPod struct {
 
 func (x *OwnPod) Reset() {
 	*x = OwnPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6341,7 +6454,7 @@ func (x *OwnPod) String() string {
 func (*OwnPod) ProtoMessage() {}
 
 func (x *OwnPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[58]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6354,7 +6467,7 @@ func (x *OwnPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPod.ProtoReflect.Descriptor instead.
 func (*OwnPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{58}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *OwnPod) GetInitialized() uint32 {
@@ -6384,7 +6497,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6396,7 +6509,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6409,7 +6522,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{59}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -6480,7 +6593,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6492,7 +6605,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[60]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6505,7 +6618,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -6639,7 +6752,7 @@ type WriteName_Change struct {
 
 func (x *WriteName_Change) Reset() {
 	*x = WriteName_Change{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[63]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6651,7 +6764,7 @@ func (x *WriteName_Change) String() string {
 func (*WriteName_Change) ProtoMessage() {}
 
 func (x *WriteName_Change) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[63]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6707,7 +6820,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6719,7 +6832,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[65]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6732,7 +6845,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -6761,7 +6874,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6773,7 +6886,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[66]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6786,7 +6899,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{52, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{53, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -6821,7 +6934,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[72]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6833,7 +6946,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[72]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6846,7 +6959,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{60, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{61, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -6929,7 +7042,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0fdescribed_kinds\x18\v \x03(\tR\x0edescribedKinds\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd1\x06\n" +
 	"\n" +
 	"RunRequest\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x12\x1f\n" +
@@ -6952,7 +7065,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x12*\n" +
 	"\x11awaits_timed_work\x18( \x01(\bR\x0fawaitsTimedWork\x12#\n" +
 	"\romitted_steps\x18\x19 \x03(\x05R\fomittedSteps\x12\x1b\n" +
-	"\tlast_step\x18\x1a \x01(\x05R\blastStep\x1a>\n" +
+	"\tlast_step\x18\x1a \x01(\x05R\blastStep\x12,\n" +
+	"\x12first_omitted_step\x18\x1b \x01(\x05R\x10firstOmittedStep\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -7002,7 +7116,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04SETS\x10\x00\x12\n" +
 	"\n" +
 	"\x06CLEARS\x10\x01\x12\v\n" +
-	"\aCHANGES\x10\x02\"\xc8\x04\n" +
+	"\aCHANGES\x10\x02\"\xf1\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -7025,7 +7139,15 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x12\x14\n" +
 	"\x05image\x18\x12 \x01(\tR\x05image\x12\x12\n" +
 	"\x04call\x18\x13 \x01(\tR\x04call\x12!\n" +
-	"\freplaces_pod\x18\x10 \x01(\bR\vreplacesPod\"\x9a\x02\n" +
+	"\freplaces_pod\x18\x10 \x01(\bR\vreplacesPod\x12'\n" +
+	"\x04edit\x18\x14 \x01(\v2\x13.try_.protocol.EditR\x04edit\"\x81\x01\n" +
+	"\x04Edit\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x12\x14\n" +
+	"\x05patch\x18\x04 \x01(\tR\x05patch\x12\x1f\n" +
+	"\vis_reverted\x18\x05 \x01(\bR\n" +
+	"isReverted\"\x9a\x02\n" +
 	"\aTrigger\x125\n" +
 	"\x06moment\x18\x01 \x01(\x0e2\x1d.try_.protocol.Trigger.MomentR\x06moment\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x12\n" +
@@ -7068,7 +7190,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x19\n" +
-	"\bis_given\x18\x06 \x01(\bR\aisGiven\"\xc1\x03\n" +
+	"\bis_given\x18\x06 \x01(\bR\aisGiven\"\x95\x04\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -7081,7 +7203,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vkeeps_files\x18\t \x01(\bR\n" +
 	"keepsFiles\x126\n" +
 	"\x05kinds\x18\n" +
-	" \x03(\v2 .try_.protocol.Opened.KindsEntryR\x05kinds\x1aS\n" +
+	" \x03(\v2 .try_.protocol.Opened.KindsEntryR\x05kinds\x12)\n" +
+	"\x05edits\x18\v \x03(\v2\x13.try_.protocol.EditR\x05edits\x12'\n" +
+	"\x0fcreation_fields\x18\f \x03(\tR\x0ecreationFields\x1aS\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
@@ -7554,7 +7678,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(WriteName_Change_Verb)(0),     // 0: try_.protocol.WriteName.Change.Verb
 	(Trigger_Moment)(0),            // 1: try_.protocol.Trigger.Moment
@@ -7579,175 +7703,178 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*WriteTarget)(nil),            // 20: try_.protocol.WriteTarget
 	(*WriteName)(nil),              // 21: try_.protocol.WriteName
 	(*Fault)(nil),                  // 22: try_.protocol.Fault
-	(*Trigger)(nil),                // 23: try_.protocol.Trigger
-	(*Call)(nil),                   // 24: try_.protocol.Call
-	(*Position)(nil),               // 25: try_.protocol.Position
-	(*Injection)(nil),              // 26: try_.protocol.Injection
-	(*Start)(nil),                  // 27: try_.protocol.Start
-	(*RunningPod)(nil),             // 28: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 29: try_.protocol.Opened
-	(*FieldNames)(nil),             // 30: try_.protocol.FieldNames
-	(*SkippedInput)(nil),           // 31: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 32: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 33: try_.protocol.Frame
-	(*PodGroup)(nil),               // 34: try_.protocol.PodGroup
-	(*Converged)(nil),              // 35: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 36: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 37: try_.protocol.Question
-	(*Answer)(nil),                 // 38: try_.protocol.Answer
-	(*Observations)(nil),           // 39: try_.protocol.Observations
-	(*Premise)(nil),                // 40: try_.protocol.Premise
-	(*StuckPod)(nil),               // 41: try_.protocol.StuckPod
-	(*Guess)(nil),                  // 42: try_.protocol.Guess
-	(*Unreachable)(nil),            // 43: try_.protocol.Unreachable
-	(*Impact)(nil),                 // 44: try_.protocol.Impact
-	(*MissingFeature)(nil),         // 45: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 46: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 47: try_.protocol.ClusterView
-	(*ServiceView)(nil),            // 48: try_.protocol.ServiceView
-	(*MetExpectation)(nil),         // 49: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 50: try_.protocol.ObjectView
-	(*Condition)(nil),              // 51: try_.protocol.Condition
-	(*Obstacle)(nil),               // 52: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 53: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 54: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 55: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 56: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 57: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 58: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 59: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 60: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 61: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 62: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 63: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 64: try_.protocol.Controlled
-	(*Failure)(nil),                // 65: try_.protocol.Failure
-	(*Snapshot)(nil),               // 66: try_.protocol.Snapshot
-	(*CreatedObject)(nil),          // 67: try_.protocol.CreatedObject
-	(*OwnPod)(nil),                 // 68: try_.protocol.OwnPod
-	(*ExecRecord)(nil),             // 69: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 70: try_.protocol.Facts
-	nil,                            // 71: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 72: try_.protocol.RunRequest.EnvironmentEntry
-	(*WriteName_Change)(nil),       // 73: try_.protocol.WriteName.Change
-	nil,                            // 74: try_.protocol.Opened.KindsEntry
-	(*ControlRequest_Start)(nil),   // 75: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 76: try_.protocol.ControlRequest.Cluster
-	nil,                            // 77: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 78: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 79: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 80: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 81: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 82: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 83: try_.config.Campaign
-	(*Step)(nil),                   // 84: try_.config.Step
+	(*Edit)(nil),                   // 23: try_.protocol.Edit
+	(*Trigger)(nil),                // 24: try_.protocol.Trigger
+	(*Call)(nil),                   // 25: try_.protocol.Call
+	(*Position)(nil),               // 26: try_.protocol.Position
+	(*Injection)(nil),              // 27: try_.protocol.Injection
+	(*Start)(nil),                  // 28: try_.protocol.Start
+	(*RunningPod)(nil),             // 29: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 30: try_.protocol.Opened
+	(*FieldNames)(nil),             // 31: try_.protocol.FieldNames
+	(*SkippedInput)(nil),           // 32: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 33: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 34: try_.protocol.Frame
+	(*PodGroup)(nil),               // 35: try_.protocol.PodGroup
+	(*Converged)(nil),              // 36: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 37: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 38: try_.protocol.Question
+	(*Answer)(nil),                 // 39: try_.protocol.Answer
+	(*Observations)(nil),           // 40: try_.protocol.Observations
+	(*Premise)(nil),                // 41: try_.protocol.Premise
+	(*StuckPod)(nil),               // 42: try_.protocol.StuckPod
+	(*Guess)(nil),                  // 43: try_.protocol.Guess
+	(*Unreachable)(nil),            // 44: try_.protocol.Unreachable
+	(*Impact)(nil),                 // 45: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 46: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 47: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 48: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 49: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 50: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 51: try_.protocol.ObjectView
+	(*Condition)(nil),              // 52: try_.protocol.Condition
+	(*Obstacle)(nil),               // 53: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 54: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 55: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 56: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 57: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 58: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 59: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 60: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 61: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 62: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 63: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 64: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 65: try_.protocol.Controlled
+	(*Failure)(nil),                // 66: try_.protocol.Failure
+	(*Snapshot)(nil),               // 67: try_.protocol.Snapshot
+	(*CreatedObject)(nil),          // 68: try_.protocol.CreatedObject
+	(*OwnPod)(nil),                 // 69: try_.protocol.OwnPod
+	(*ExecRecord)(nil),             // 70: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 71: try_.protocol.Facts
+	nil,                            // 72: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 73: try_.protocol.RunRequest.EnvironmentEntry
+	(*WriteName_Change)(nil),       // 74: try_.protocol.WriteName.Change
+	nil,                            // 75: try_.protocol.Opened.KindsEntry
+	(*ControlRequest_Start)(nil),   // 76: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 77: try_.protocol.ControlRequest.Cluster
+	nil,                            // 78: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 79: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 80: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 81: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 82: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 83: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 84: try_.config.Campaign
+	(*Step)(nil),                   // 85: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	15,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	16,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	62,  // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	63,  // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	18,  // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	11,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	38,  // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	29,  // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	32,  // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	35,  // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	37,  // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	60,  // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	65,  // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	64,  // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	39,  // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	30,  // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	33,  // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	36,  // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	38,  // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	61,  // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	66,  // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	65,  // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	19,  // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	17,  // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	13,  // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	14,  // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	83,  // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	71,  // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	84,  // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	72,  // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	14,  // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	72,  // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	73,  // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	22,  // 21: try_.protocol.RunRequest.faults:type_name -> try_.protocol.Fault
-	84,  // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	85,  // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	2,   // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	21,  // 24: try_.protocol.WriteTarget.title:type_name -> try_.protocol.WriteName
-	73,  // 25: try_.protocol.WriteName.changes:type_name -> try_.protocol.WriteName.Change
-	23,  // 26: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	1,   // 27: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	20,  // 28: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	25,  // 29: try_.protocol.Injection.position:type_name -> try_.protocol.Position
-	25,  // 30: try_.protocol.Start.position:type_name -> try_.protocol.Position
-	31,  // 31: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	74,  // 32: try_.protocol.Opened.kinds:type_name -> try_.protocol.Opened.KindsEntry
-	2,   // 33: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	61,  // 34: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	34,  // 35: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	28,  // 36: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	33,  // 37: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	61,  // 38: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	36,  // 39: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	34,  // 40: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	28,  // 41: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	47,  // 42: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	47,  // 43: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	54,  // 44: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	53,  // 45: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	56,  // 46: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	57,  // 47: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	58,  // 48: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	58,  // 49: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
-	59,  // 50: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	43,  // 51: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
-	41,  // 52: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
-	42,  // 53: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
-	46,  // 54: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	45,  // 55: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	44,  // 56: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	40,  // 57: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
-	3,   // 58: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
-	47,  // 59: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
-	32,  // 60: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	50,  // 61: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	61,  // 62: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	58,  // 63: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
-	49,  // 64: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	61,  // 65: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
-	34,  // 66: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
-	48,  // 67: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
-	51,  // 68: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	52,  // 69: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	4,   // 70: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	5,   // 71: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	53,  // 72: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	55,  // 73: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	6,   // 74: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	55,  // 75: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	7,   // 76: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	39,  // 77: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	26,  // 78: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
-	27,  // 79: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
-	24,  // 80: try_.protocol.Ended.calls:type_name -> try_.protocol.Call
-	75,  // 81: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	63,  // 82: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	63,  // 83: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	76,  // 84: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	63,  // 85: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	63,  // 86: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	77,  // 87: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	78,  // 88: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	8,   // 89: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	79,  // 90: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	80,  // 91: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	69,  // 92: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	81,  // 93: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	68,  // 94: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
-	67,  // 95: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
-	82,  // 96: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	0,   // 97: try_.protocol.WriteName.Change.verb:type_name -> try_.protocol.WriteName.Change.Verb
-	30,  // 98: try_.protocol.Opened.KindsEntry.value:type_name -> try_.protocol.FieldNames
-	9,   // 99: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	100, // [100:100] is the sub-list for method output_type
-	100, // [100:100] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	74,  // 25: try_.protocol.WriteName.changes:type_name -> try_.protocol.WriteName.Change
+	24,  // 26: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
+	23,  // 27: try_.protocol.Fault.edit:type_name -> try_.protocol.Edit
+	1,   // 28: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	20,  // 29: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	26,  // 30: try_.protocol.Injection.position:type_name -> try_.protocol.Position
+	26,  // 31: try_.protocol.Start.position:type_name -> try_.protocol.Position
+	32,  // 32: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	75,  // 33: try_.protocol.Opened.kinds:type_name -> try_.protocol.Opened.KindsEntry
+	23,  // 34: try_.protocol.Opened.edits:type_name -> try_.protocol.Edit
+	2,   // 35: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	62,  // 36: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	35,  // 37: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	29,  // 38: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	34,  // 39: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	62,  // 40: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	37,  // 41: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	35,  // 42: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	29,  // 43: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	48,  // 44: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	48,  // 45: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	55,  // 46: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	54,  // 47: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	57,  // 48: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	58,  // 49: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	59,  // 50: try_.protocol.Observations.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	59,  // 51: try_.protocol.Observations.blocked_writes_at_deletion:type_name -> try_.protocol.BlockedWrite
+	60,  // 52: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	44,  // 53: try_.protocol.Observations.unreachable:type_name -> try_.protocol.Unreachable
+	42,  // 54: try_.protocol.Observations.stuck_pods:type_name -> try_.protocol.StuckPod
+	43,  // 55: try_.protocol.Observations.guesses:type_name -> try_.protocol.Guess
+	47,  // 56: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	46,  // 57: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	45,  // 58: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	41,  // 59: try_.protocol.Observations.premises:type_name -> try_.protocol.Premise
+	3,   // 60: try_.protocol.Unreachable.protocol:type_name -> try_.protocol.Unreachable.Protocol
+	48,  // 61: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
+	33,  // 62: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	51,  // 63: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	62,  // 64: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	59,  // 65: try_.protocol.ClusterView.blocked_writes:type_name -> try_.protocol.BlockedWrite
+	50,  // 66: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	62,  // 67: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	35,  // 68: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	49,  // 69: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	52,  // 70: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	53,  // 71: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	4,   // 72: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	5,   // 73: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	54,  // 74: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	56,  // 75: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	6,   // 76: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	56,  // 77: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	7,   // 78: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	40,  // 79: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	27,  // 80: try_.protocol.Ended.injections:type_name -> try_.protocol.Injection
+	28,  // 81: try_.protocol.Ended.starts:type_name -> try_.protocol.Start
+	25,  // 82: try_.protocol.Ended.calls:type_name -> try_.protocol.Call
+	76,  // 83: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	64,  // 84: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	64,  // 85: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	77,  // 86: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	64,  // 87: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	64,  // 88: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	78,  // 89: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	79,  // 90: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	8,   // 91: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	80,  // 92: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	81,  // 93: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	70,  // 94: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	82,  // 95: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	69,  // 96: try_.protocol.Snapshot.own_pods:type_name -> try_.protocol.OwnPod
+	68,  // 97: try_.protocol.Snapshot.created:type_name -> try_.protocol.CreatedObject
+	83,  // 98: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	0,   // 99: try_.protocol.WriteName.Change.verb:type_name -> try_.protocol.WriteName.Change.Verb
+	31,  // 100: try_.protocol.Opened.KindsEntry.value:type_name -> try_.protocol.FieldNames
+	9,   // 101: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	102, // [102:102] is the sub-list for method output_type
+	102, // [102:102] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -7781,7 +7908,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[52].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[53].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -7796,7 +7923,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   73,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
