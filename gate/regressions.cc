@@ -237,10 +237,21 @@ absl::Status SaveRegression(const std::string& name, const engine::ScheduleFile&
   // One substitute would test less than all of them, which each replay of the saved fault tries.
   if (const auto& substitution = result.substitution)
     schedule.path.entries[substitution->step] = from.schedule.path.entries[substitution->step];
+  constexpr char kRemedy[] = "; undo the fix, and let the gate find a new schedule";
   if (StepsWithFaults(schedule.path) < StepsWithFaults(from.schedule.path)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot save the regression, because a step with a fault could not be replayed", kRemedy));
+  }
+  // A schedule does not tell whether a step is a fault as a whole. Only its replay elsewhere does.
+  for (const size_t skipped : result.skipped) {
+    const std::string& label = from.schedule.path.entries[skipped].step;
+    const auto is_ordinary = [&](const engine::TimelineStep& step) {
+      return step.step() == label && step.faults().empty();
+    };
+    if (std::ranges::any_of(result.timeline.steps(), is_ordinary)) continue;
     return absl::FailedPreconditionError(
-        "cannot save the regression, because a step with a fault could not be replayed; undo the "
-        "fix, and let the gate find a new schedule");
+        absl::StrCat("cannot save the regression, because step ", skipped, " (", label,
+                     ") could not be replayed, and may be a fault", kRemedy));
   }
   const bool is_outside_checkout = std::filesystem::path(scenario.path).is_absolute();
   if (is_outside_checkout) {

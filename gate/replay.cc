@@ -156,7 +156,6 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   const bool written = WriteReplayOutputs(options.outputs, file, result);
   if (options.save_regression.empty()) return base::FinalExitCode(code, written);
   RETURN_IF_ERROR(SaveRegression(options.save_regression, file, scenario, result));
-  // Such a step may be a fault as a whole, which the schedule does not tell.
   for (const size_t step : result.skipped)
     std::printf("left out step %zu: %s\n", step, file.schedule.path.entries[step].step.c_str());
   std::printf("saved as %s\n", RegressionFileNamed(options.save_regression).c_str());

@@ -42,7 +42,7 @@ jobs:
         uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25}
       - if: matrix.stage == 'clients'
-        uses: stCarolas/setup-maven@v5
+        uses: stCarolas/setup-maven@v5.1
         with: {maven-version: 3.10.0}
       - if: matrix.stage == 'clients'
         run: apt-get install --yes curl

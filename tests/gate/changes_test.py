@@ -170,13 +170,14 @@ def test_a_fault_without_a_substitute_is_never_dropped(gate):
     assert file.read_text() == schedule
 
 
-def test_saving_a_diverged_regression_names_each_step_that_it_loses(gate):
+def test_a_step_that_may_be_a_fault_is_never_dropped(gate):
     shutil.copytree(TREE / "scenarios", gate.directory / "scenarios")
     file = gate.directory / "scenarios/regressions/policy-deleted-before-an-adoption.schedule"
-    file.write_text(file.read_text().replace('"rebuild the', '"break the').replace(
-        '"delete-policy', '"drop-policy'))
-    printed = gate.report(0, f"replay {file} --save-regression {file.stem}", gate.directory)
-    assert re.findall(r"left out step \d+: (\S+)", printed) == ["break", "drop-policy"]
+    schedule = file.read_text().replace('"delete-policy', '"drop-policy')
+    file.write_text(schedule)
+    error = gate.report(2, f"replay {file} --save-regression {file.stem}", gate.directory)
+    assert re.search(r"step \d+ \(drop-policy.*\) could not be replayed", error)
+    assert file.read_text() == schedule
 
 
 def failing_schedule(gate, exchange, scenario="schema-always"):

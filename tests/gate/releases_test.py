@@ -4,6 +4,7 @@ import ast
 import hashlib
 import json
 import re
+import subprocess
 
 import pytest
 
@@ -37,3 +38,35 @@ def test_a_stored_schedule_outlives_its_goals_and_its_property(gate):
     output = gate.run(0, "replay", "old.schedule")
     assert "holds now: every property" in output
     assert "has changed" not in output
+
+
+# The steps "In scenarios" of CHANGELOG.md.
+RENAMED = {'"verdict ': '"conclusion ', "finish-statement": "commit-statement",
+           'rules: "pause-a-suspended-proof"': "",
+           "statement-ends-with-client": "sessions-hold-the-database-lock",
+           "failed-release-waits": "failed-operation-waits",
+           "scripted-details-are-unchanged": "edited-states-follow-the-rules"}
+
+
+@pytest.mark.nightly
+@releases.each
+def test_each_scenario_and_regression_of_a_release_opens(gate, release):
+    archive = subprocess.run(["git", "-C", TREE, "archive", release.name, "scenarios"], check=True,
+                             capture_output=True)
+    subprocess.run(["tar", "-xC", gate.directory], input=archive.stdout, check=True)
+    for file in gate.directory.glob("scenarios/**/*.textproto"):
+        text = file.read_text()
+        for old, new in RENAMED.items():
+            text = text.replace(old, new)
+        file.write_text(text)
+
+    def error_of(*words):
+        done = subprocess.run([gate.path, *words], cwd=gate.directory, text=True, check=False,
+                              capture_output=True, env={"STOPGAP_ROOT": gate.directory})
+        return done.stderr if done.returncode == 2 else ""
+
+    scenarios = sorted(gate.directory.glob("scenarios/**/*.textproto"))
+    regressions = sorted(gate.directory.glob("scenarios/regressions/*.schedule"))
+    assert len(scenarios) > 100 and len(regressions) > 100
+    assert error_of("gate", "--quiet", "--time-budget=1s", *scenarios) == ""
+    assert [error for file in regressions if (error := error_of("replay", file))] == []

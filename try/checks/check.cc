@@ -98,8 +98,8 @@ constexpr auto kChecks = std::to_array<Check>({
      .title = "$field follows the step only after a restart$detail",
      .meaning = "Without any fault, the controller completes a step only after a restart. "
                 "Waiting longer does not help."},
-    {.kind = CheckKind::kIgnoredStep,
-     .name = "ignored-step",
+    {.kind = CheckKind::kHeldUpStep,
+     .name = "held-up-step",
      .oracle = OracleKind::kProgress,
      .title = "$field does not follow the step$detail",
      .meaning = "After the deletion of one child, a later step has no effect on the others."},

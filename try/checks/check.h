@@ -44,7 +44,7 @@ enum class CheckKind : uint8_t {
   kHotLoop,
   kNoConvergence,
   kNeedsRestart,
-  kIgnoredStep,
+  kHeldUpStep,
   kTerminating,
   kNoFailover,
   kUnreadyWithoutNode,

@@ -97,6 +97,7 @@ std::vector<DurableWrite> DurableWritesOf(const RunRecord& run, SnapshotStore& s
       write = UpdateAt(run, at, snapshots);
     }
     if (!write) continue;
+    if (ChangesUncomparedObject(run, at, snapshots)) write->deeds.clear();
     write->index = at;
     write->step = run.writes[at].step();
     write->ms = run.writes[at].ms();

@@ -26,6 +26,7 @@ struct DurableWrite {
   int32_t step = 0;
   int64_t ms = 0;
   std::string name = {};  // A clause: "Task sets `job`", or "the database commits a transaction".
+  // None for a periodic object, whose number follows from the length of the run.
   std::vector<Deed> deeds = {};
 };
 

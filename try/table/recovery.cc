@@ -106,8 +106,10 @@ Clauses Omissions(const Course& usual, const Course& found) {
 
 }  // namespace
 
-std::string RecoveryText(const Course& usual, const Course& found,
-                         const std::vector<DurableWrite>& earlier, const std::string& ending) {
+std::string RecoveryText(Course usual, Course found, const std::vector<DurableWrite>& earlier,
+                         const std::string& ending) {
+  for (Course* course : {&usual, &found})
+    std::erase_if(course->writes, [](const DurableWrite& one) { return one.deeds.empty(); });
   Clauses done;
   if (const int64_t wait_ms = ExtraWaitMs(usual, found); wait_ms >= kNotableWaitMs)
     done.push_back(absl::StrCat("waits ", RoundedWait(wait_ms)));

@@ -25,7 +25,7 @@ Differences EffectsLackedIn(int64_t step, const Subject& child, const RunRecord&
   Differences lacked;
   for (const Difference& one : CompareResults({reference, step}, {run, step}, snapshots)) {
     if (FamilyOf(one.object) == child || FindAlike(effects, one) == nullptr) continue;
-    lacked.push_back({.kind = CheckKind::kIgnoredStep,
+    lacked.push_back({.kind = CheckKind::kHeldUpStep,
                       .object = one.object,
                       .field = one.field,
                       .found = "the controller no longer changes anything",

@@ -74,3 +74,11 @@ func TestOnlyAMountedVolumeMustExist(t *testing.T) {
 		s.expect("Pod/", "status: {phase: "+phase+"}")
 	}
 }
+
+func TestAPodWithoutItsVolumeHasYetToInitialize(t *testing.T) {
+	s := newStore(t, podWith("volumes: [{name: v, configMap: {name: absent}}], "+
+		"initContainers: [{name: i, image: i, volumeMounts: [{name: v, mountPath: /v}]}]"))
+	s.settle()
+	const waits = "[{state: {waiting: {reason: PodInitializing}}}]"
+	s.expect("Pod/", "status: {initContainerStatuses: "+waits+", containerStatuses: "+waits+"}")
+}

@@ -83,6 +83,13 @@ func TestGeneratedValuesRepeatAndDifferFromEachOther(t *testing.T) {
 	}
 }
 
+func TestNoDateFunctionReadsTheRealClock(t *testing.T) {
+	got := rendered(t, chartWith(t, listOf(`ago (dateModify "-1h" now)`, `date "2006-01-02" "a text"`, `htmlDate 86400`)))
+	if want := []string{"1h0m0s", installed.Format(time.DateOnly), "1970-01-02"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestACertificateIsValidFromTheInstallOn(t *testing.T) {
 	o := chartWith(t, `{{ $ca := genCAWithKey "ca" 9 (genPrivateKey "ecdsa") }}`+
 		`{{ $own := genSignedCertWithKey "a" nil (list "a.svc") 2 $ca (genPrivateKey "ecdsa") }}`+listOf("$ca.Cert", "$own.Cert", "$own.Key"))
@@ -106,6 +113,7 @@ func TestACertificateIsValidFromTheInstallOn(t *testing.T) {
 func TestAChartSeesOnlyTheAPIsOfTheServerAndTheCRDs(t *testing.T) {
 	for version, wanted := range map[string]map[string]bool{
 		"1.21": {"v1/Secret": true, "policy/v1beta1/PodDisruptionBudget": true, "autoscaling/v2": false},
+		"1.24": {"policy/v1beta1/PodSecurityPolicy": true, "autoscaling/v2beta2": true},
 		"1.34": {
 			"policy/v1/PodDisruptionBudget": true, "policy/v1beta1": false, "extensions/v1beta1": false, "resource.k8s.io/v1beta2": false,
 			"example.dev/v1/Task": true, "example.dev/v0": false,

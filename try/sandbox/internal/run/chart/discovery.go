@@ -37,6 +37,13 @@ func apiVersions(version string, crds []*unstructured.Unstructured) ([]string, e
 			kinds = append(kinds, kind)
 		}
 	}
+	if minor <= 24 { // client-go has dropped these
+		kinds = append(kinds, schema.GroupVersionKind{Group: "policy", Version: "v1beta1", Kind: "PodSecurityPolicy"},
+			schema.GroupVersionKind{Group: "autoscaling", Version: "v2beta1", Kind: "HorizontalPodAutoscaler"})
+	}
+	if minor <= 25 {
+		kinds = append(kinds, schema.GroupVersionKind{Group: "autoscaling", Version: "v2beta2", Kind: "HorizontalPodAutoscaler"})
+	}
 	for _, crd := range crds {
 		kinds = append(kinds, servedKindsOf(crd)...)
 	}

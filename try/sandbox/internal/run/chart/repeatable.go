@@ -52,6 +52,16 @@ func repeatableFunctions(o Options) template.FuncMap {
 		},
 	}
 	usual := sprig.TxtFuncMap()
+	inZone := usual["dateInZone"].(func(string, any, string) string)
+	dateInZone := func(format string, date any, zone string) string { return inZone(format, timeOf(date, o.Now), zone) }
+	maps.Copy(functions, template.FuncMap{
+		"ago":            func(date any) string { return o.Now.Sub(timeOf(date, o.Now)).Round(time.Second).String() },
+		"date":           func(format string, date any) string { return dateInZone(format, date, "UTC") },
+		"dateInZone":     dateInZone,
+		"date_in_zone":   dateInZone,
+		"htmlDate":       func(date any) string { return dateInZone(time.DateOnly, date, "UTC") },
+		"htmlDateInZone": func(date any, zone string) string { return dateInZone(time.DateOnly, date, zone) },
+	})
 	for _, name := range []string{
 		"genPrivateKey", "genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey",
 	} {
@@ -67,6 +77,17 @@ func repeatableFunctions(o Options) template.FuncMap {
 		}).Interface()
 	}
 	return functions
+}
+
+// timeOf converts the argument of a date function. Sprig takes anything but a time or a Unix time for the present.
+func timeOf(date any, now time.Time) time.Time {
+	if given, isTime := date.(time.Time); isTime {
+		return given
+	}
+	if number := reflect.ValueOf(date); number.CanInt() {
+		return time.Unix(number.Int(), 0)
+	}
+	return now
 }
 
 // isCertificate recognizes Sprig's unexported type, which has the PEM texts Cert and Key.
