@@ -34,6 +34,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates python3
       - uses: actions/checkout@v7
+        with: {fetch-depth: 0}  # A test opens the scenarios of earlier releases.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: matrix.stage == 'clients'
         uses: actions/setup-node@v6

@@ -336,6 +336,17 @@ def cleanup_skipped(app):
 
 
 @case()
+def revokes_default(app):
+    """Is correct. A new database comes with a grant, which it revokes. The database is kept."""
+    if "database" not in call("GET", "/", server=CLOUD):
+        call("PUT", "/grant", {"to": "public"}, server=CLOUD)
+        call("PUT", "/database", {"size": 1}, server=CLOUD)
+    if "grant" in call("GET", "/", server=CLOUD):
+        call("DELETE", "/grant", server=CLOUD)
+    report(app, True)
+
+
+@case()
 def second_tunnel(app):
     """Starts afresh after a crash, and so creates its tunnel twice."""
     if "status" not in get("App", name_of(app)):

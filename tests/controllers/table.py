@@ -490,6 +490,7 @@ CASES = (
          only("slow-list", "lost-pods")),
     *bug("cleanup-skipped", "Extra external entry app/tunnel", "DELETE", APP, DELETE,
          only("lost-request")),
+    Case("fine-revocation", campaign("revokes-default", APP, RECREATE, only("crash", "early-step"))),
     Case("brief-duplicate", campaign("brief-duplicate", only("lost-response")),
          output="WARNING 1  Deployment shop/db-. is deleted needlessly"),
     Case("second-tunnel", campaign("second-tunnel", APP, only("crash")),

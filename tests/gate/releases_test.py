@@ -61,8 +61,7 @@ def test_each_scenario_and_regression_of_a_release_opens(gate, release):
         file.write_text(text)
 
     def error_of(*words):
-        done = subprocess.run([gate.path, *words], cwd=gate.directory, text=True, check=False,
-                              capture_output=True, env={"STOPGAP_ROOT": gate.directory})
+        done = gate.call(*words, root=gate.directory)
         return done.stderr if done.returncode == 2 else ""
 
     scenarios = sorted(gate.directory.glob("scenarios/**/*.textproto"))

@@ -28,7 +28,7 @@ def test_the_list_is_up_to_date(names):
 def test_each_name_that_is_gone_has_a_step(names):
     missing = public_names.without_step(
         public_names.listed(STORED) - names, (TREE / "CHANGELOG.md").read_text("utf-8"))
-    assert not missing, f'add steps under "Upgrading" in CHANGELOG.md, and run {COMMAND}'
+    assert not missing, f"add upgrade steps to CHANGELOG.md, and run {COMMAND}"
 
 
 @pytest.mark.quick
@@ -41,9 +41,9 @@ def test_a_removed_name_stays_in_the_list():
 
 @pytest.mark.quick
 @pytest.mark.parametrize("changelog, has_step", (
-    ("\n## Upgrading\n- Delete `when: lost`.", True),
-    ("\n## Upgrading\n- Delete `lost-work`, which is lost.", False),
-    ("\n## Upgrading\n\n## 0.1.0\n- `lost`", False)))
+    ("\n## b\n### In a clone\n- Delete `when: lost`.", True),
+    ("\n## b\n### In a clone\n- Delete `lost-work`, which is lost.", False),
+    ("\n## b\n### In a clone\n\n## a\n- `lost`", False)))
 def test_a_step_quotes_the_whole_name_in_its_section(changelog, has_step):
     missing = public_names.without_step({Name("circumstance", "lost")}, changelog)
     assert bool(missing) != has_step

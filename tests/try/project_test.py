@@ -474,6 +474,29 @@ class TestInit:
             steps = config["workloads"]["task"]["steps"][:-2]
             assert [step["patch"]["merge"]["spec"]["size"] for step in steps] == sizes
 
+    def test_a_part_that_the_sample_lacks_is_not_scaled(self, project):
+        crd = yaml.safe_load(re.sub(
+            "( *)command:", r"\1cache: {type: object, properties: {size: {}}}\n\g<0>", CRD))
+        crd["spec"]["versions"][0]["subresources"]["scale"] = {
+            "specReplicasPath": ".spec.cache.size"}
+        for spec, count in (("{command: save}", 2), ("{cache: {size: 2}}", 4)):
+            config, _ = project.init({"all.yaml": yaml.safe_dump(crd) + "---\n" + OPERATOR,
+                                      "s.yaml": TASK.replace("{command: save}", spec)}, "s.yaml")
+            assert len(config["workloads"]["task"]["steps"]) == count
+
+    @pytest.mark.parametrize(("setting", "namespace"), [
+        ("[], env: [{name: WATCH_NAMESPACES, value: 'a,b'}]", "a"),
+        ("[--watch-namespace=b]", "b"),
+        ("[], env: [{name: DENY_LIST, value: 'default,kube-system'}]", "samples"),
+        ("[--watch-namespaces=default]", None)])
+    def test_the_sample_moves_to_a_watched_namespace(self, project, setting, namespace):
+        config, _ = project.init({"all.yaml": CRD + "---\n" + OPERATOR.replace("ARGS", setting),
+                                  "s.yaml": TASK}, "s.yaml", "--", "manager")
+        file, = config["workloads"]["task"]["apply"]
+        assert (file == "s.yaml") == (namespace is None)
+        sample = yaml.safe_load(project.read(file))
+        assert sample["metadata"].get("namespace", "default") == (namespace or "default")
+
     def test_the_suggested_changes_are_valid_steps(self, project):
         project.init(KUBEBUILDER)
         project.edit("# - patch", "- patch")
@@ -1025,6 +1048,19 @@ class TestVerifiedInit:
                     .replace('verbs: ["*"]', "verbs: [get, list, watch]")})
         real.stopgap(3, "init", "--force")  # It starts, and so has got further.
         assert yaml.safe_load(real.read())["install"] == {"manifests": ["all.yaml"]}
+
+    @pytest.mark.nightly(stage="try")
+    def test_a_step_that_breaks_the_controller_is_reported_and_left_out(self, real):
+        crd = yaml.safe_load(re.sub("( *)command:", r"\1size: {type: integer}\n\g<0>", CRD))
+        crd["spec"]["versions"][0]["subresources"]["scale"] = {
+            "specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size"}
+        real.write({"crd.yaml": yaml.safe_dump(crd), "task.yaml": TASK, "start": f"""
+            kubectl get -n default tasks --watch -o yaml | sed -un 's/.*size: 2/panic: too large/p' &
+            exec {CONTROLLERS} random-name"""})
+        output = real.stopgap(0, "init", "--", "sh", "start")
+        assert "BUG: the controller panics (after step 1)" in output
+        assert [list(step) for step in yaml.safe_load(real.read())["workloads"]["task"]["steps"]] == [
+            ["delete"], ["apply"]]
 
     def test_adds_the_crd_and_the_object_that_the_controller_lacks(self, real):
         store = CRD.replace("task", "store").replace("Task", "Store")

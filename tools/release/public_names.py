@@ -2,7 +2,7 @@
 """Updates tools/release/public_names.txt, the list of names on which users' files depend.
 
 It reads the declarations in the sources, so it needs no build. A name that is no longer declared
-stays in the list with the mark "(gone)", and needs a step under "Upgrading" in CHANGELOG.md.
+stays in the list with the mark "(gone)", and needs an upgrade step in CHANGELOG.md.
 
 Exit code 1: a name that is gone has no step.
 """
@@ -181,9 +181,9 @@ def updated(text: str, names: set[Name]) -> str:
 
 
 def without_step(gone: set[Name], changelog: str) -> list[Name]:
-    """Returns those that the section "Upgrading" has not in backticks. A member needs no scope."""
-    section = changelog.partition("\n## Upgrading\n")[2].partition("\n## ")[0]
-    quoted = re.findall(r"`([^`]+)`", section)
+    """Returns those that no release's steps have in backticks. A member needs no scope."""
+    steps = "".join(release.partition("\n### ")[2] for release in changelog.split("\n## "))
+    quoted = re.findall(r"`([^`]+)`", steps)
 
     def has_step(name: Name) -> bool:
         is_member = name.kind in (kind for kind, _, _ in PROTOS)
@@ -201,7 +201,7 @@ def main() -> int:
     (TREE / LIST).write_text(updated(before, names), "utf-8")
     missing = without_step(listed(before) - names, (TREE / "CHANGELOG.md").read_text("utf-8"))
     for name in missing:
-        print(f'CHANGELOG.md: "Upgrading" has no step for the {name.kind} `{name.text}`')
+        print(f"CHANGELOG.md has no upgrade step for the {name.kind} `{name.text}`")
     return 1 if missing else 0
 
 

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "try/state/text.h"
 #include "try/state/write_name.h"
 
 namespace try_ {
@@ -71,6 +73,31 @@ void Shorten(size_t most, const char* verb, Clauses& clauses) {
   clauses.push_back(absl::StrCat(verb, " ", count - most, " other changes"));
 }
 
+// Joins neighbours that differ only in their call or statement: "sends `A` and `B` to Pod `a`".
+Clauses WithJoinedCalls(const Clauses& clauses) {
+  const auto parts_of = [](const std::string& clause) -> std::vector<std::string> {
+    return absl::StrSplit(clause, absl::MaxSplits('`', 2));
+  };
+  const auto are_alike = [&](const std::string& one, const std::string& other) {
+    const std::vector<std::string> a = parts_of(one), b = parts_of(other);
+    return a.size() == 3 && b.size() == 3 && a[0] == b[0] && a[2] == b[2] &&
+           IsOneOf(a[0], {"sends ", "has the database commit "});
+  };
+  Clauses joined;
+  for (const auto& group : clauses | std::views::chunk_by(are_alike)) {
+    std::string& text = joined.emplace_back(group.front());
+    if (group.size() == 1) continue;
+    const std::vector<std::string> frame = parts_of(text);
+    text = frame[0];
+    for (const auto& [at, clause] : std::views::enumerate(group)) {
+      const char* separator = at == 0 ? "" : at + 1 == std::ssize(group) ? " and " : ", ";
+      absl::StrAppend(&text, separator, "`", parts_of(clause)[1], "`");
+    }
+    text += frame[2];
+  }
+  return joined;
+}
+
 // What the run without faults never does comes first, and then each repeated creation or call.
 Clauses Additions(const Course& usual, const Course& found, const DeedCounts& earlier) {
   constexpr size_t kListedMax = 3;
@@ -84,7 +111,7 @@ Clauses Additions(const Course& usual, const Course& found, const DeedCounts& ea
   Clauses clauses;
   for (const Deed& deed : deeds) clauses.push_back(deed.text + (is_repeated(deed) ? " again" : ""));
   Shorten(kListedMax, "makes", clauses);
-  return clauses;
+  return WithJoinedCalls(clauses);
 }
 
 // A field that is set less often, but still set, says nothing about the outcome.

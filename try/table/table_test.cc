@@ -138,6 +138,15 @@ TEST(Recovery, IsTheDifferenceFromTheUsualCourse) {
             "sets c, sets d, sets e, and makes 2 other changes.");
 }
 
+TEST(Recovery, JoinsAlikeCallsAndOmitsPeriodicObjects) {
+  const auto sending = [](const std::string& call) {
+    return DurableWrite{.deeds = {{.text = "sends `" + call + "` to Pod `p`", .counts = true}}};
+  };
+  const DurableWrite tick = {.ms = 600'000, .name = "Job `tick-*` is created"};
+  EXPECT_EQ(RecoveryText({}, {0, {sending("A"), sending("B"), Creating("J"), tick}}, {}, ""),
+            "sends `A` and `B` to Pod `p`, and creates J.");
+}
+
 TEST(Recovery, HasNoWaitThatTheUsualCourseHasToo) {
   EXPECT_EQ(RecoveryText({0, {Creating("A"), Creating("B", 30'000)}}, {0, {Creating("B", 30'000)}},
                          {}, ""),
