@@ -430,7 +430,7 @@ TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
   EXPECT_THAT(Explore(Options("noisy")).exploration.nondeterminism,
               HasSubstr("differ at request 1, read"));
   EXPECT_THAT(search_->exploration.untested, IsEmpty());
-  EXPECT_THAT(Explore(Options("misses")).exploration.untested, testing::SizeIs(10));
+  EXPECT_THAT(Explore(Options("misses")).exploration.untested, testing::SizeIs(11));
   EXPECT_THAT(Injected(kLostRequest), IsEmpty());
 }
 
