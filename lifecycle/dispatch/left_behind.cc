@@ -1,6 +1,7 @@
 #include "lifecycle/dispatch/left_behind.h"
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/rules/names_rule.h"
@@ -26,9 +27,13 @@ void ReportJobLeftBehind(absl::string_view job_name, const api::Key& resource,
 void ReportLeaseLeftToExpire(absl::string_view coordination_digest, const api::Key& resource,
                              api::Client& client) {
   client.Journal("report-a-lease-left-to-expire");
+  // A damaged claim may have no digest from which the name follows.
+  const std::string lease = api::IsDigest(coordination_digest)
+                                ? rules::LeaseName(coordination_digest)
+                                : "of a claim without a valid coordinationDigest";
   client.Event(
       resource, true, api::event::kLeaseLeftToExpire,
-      absl::StrCat("the manager does not release the Lease ", rules::LeaseName(coordination_digest),
+      absl::StrCat("the manager does not release the Lease ", lease,
                    "; other operations on the database may have to wait until it expires"));
 }
 

@@ -4,6 +4,8 @@
 
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/dispatch/left_behind.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -28,6 +30,14 @@ api::PendingObservation Proof() {
   proof.set_lease_duration_seconds(960);
   proof.set_lease_epoch("v1-proof");
   return proof;
+}
+
+TEST(RetireTest, ReportsTheLeaseOfAClaimWithoutAValidDigest) {
+  testing::MemoryEnv env;
+  api::Client client(env, "manager");
+  for (const char* digest : {"", "sha256:cut"})
+    ReportLeaseLeftToExpire(digest, {api::Kind::kLease, "shop", "a"}, client);
+  EXPECT_EQ(env.events(), std::vector<std::string>(2, api::event::kLeaseLeftToExpire));
 }
 
 TEST(RetireTest, UndispatchedApplyReleasesItsRealm) {

@@ -33,18 +33,18 @@ def each_of(cases):
 
 
 each_case = each_of(table.CASES)
-# The full tier has a controller for each kind of fault and for each requirement, in both forms.
+# The full tier has a controller for most kinds of fault and most requirements, in both forms.
 # The nightly tests have all.
 SAMPLE = set("""
     abandons-claim annotation-dropped calls-lost-pod claim-names-pod conflict-dropped counts-twice
     crash-loop deadline-is-final deposed-leader error-is-absence extends-expiry failure-unseen
-    fenced-primary fine-counter fine-order fine-time folder-twice gone-is-done ignores-edit
-    ignores-tombstone job-twice lease-abandoned leaves-child logs-and-forgets marks-late
-    missing-verb not-imitated overwrites-lists own-write-cache password-emptied postpones-rotation
-    racks-at-once read-error ready-but-failed real-time renames-migration response-fails
-    retries-run-out rollback-ignored rolls-deployment rolls-past-unready secret-goes-first
-    stamps-jobs standby-works stays-read-only targets-dropped ticks-twice update-forgets-field
-    upgrade-renames volume-recreated wipes-claims wrong-lifetime
+    fine-counter fine-order fine-time folder-twice gone-is-done ignores-edit ignores-tombstone
+    job-twice lease-abandoned leaves-child logs-and-forgets marks-late missing-verb not-imitated
+    overwrites-lists own-write-cache password-emptied postpones-rotation racks-at-once read-error
+    ready-but-failed real-time renames-migration response-fails retries-run-out rollback-ignored
+    rolls-deployment rolls-past-unready secret-goes-first standby-works stays-read-only
+    targets-dropped update-forgets-field upgrade-renames volume-recreated wipes-claims
+    wrong-lifetime
 """.split())
 
 
@@ -143,7 +143,7 @@ def test_a_fault_without_a_write_is_drawn_where_it_acts(try_program, reports):
 
 
 @pytest.mark.parametrize(("name", "code", "line"), [
-    ("child-outlives-feature", 0, "after the edit: exists; created directly: absent"),
+    ("child-outlives-feature", 1, "after the edit: exists; created directly: absent"),
     ("ignores-edit", 1, "BUG 1  Step 1 takes effect only after a restart")])
 def test_check_reports_what_needs_no_fault(try_program, reports, name, code, line):
     case = next(case for case in table.CASES if case.name == name)
@@ -173,10 +173,10 @@ def test_an_edit_after_that_of_a_child_is_compared(try_program, reports, variant
                               variant=variant)
     config = try_setup.write_config(reports, *settings)
     run = subprocess.run([try_program, "check", "--schedule-dir", reports, config],
-                         cwd=CASES, text=True, check=True, capture_output=True)
+                         cwd=CASES, text=True, check=False, capture_output=True)
     assert "\nnot compared with a direct creation: 1 edit, step 1; " in run.stdout
     is_reported = "Service shop/peers exists only after an edit" in run.stdout
-    assert (is_reported, "WARNING" in run.stdout) == (variant == "faulty",) * 2, run.stdout
+    assert (is_reported, run.returncode) == (variant == "faulty",) * 2, run.stdout
 
 
 @pytest.mark.parametrize("variant", ["faulty", "fixed"])

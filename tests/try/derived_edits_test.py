@@ -94,7 +94,7 @@ def test_failing_random_and_immutable_variants_are_no_findings_in_any_shard(proj
     assert reasons == {"the variant does not work when it is created directly",
                        "the edit was refused"}
     for shard in "12":
-        project.test(0, f"--shard={shard}/2", name=f"{shard}.json")
+        project.test(3, f"--shard={shard}/2", name=f"{shard}.json")
     merged = subprocess.run([project.program, "merge", "1.json", "2.json"], text=True,
                             cwd=project.directory, check=True, capture_output=True)
     assert counts in merged.stdout
@@ -140,7 +140,7 @@ def test_a_step_that_breaks_the_controller_is_a_bug_and_the_others_get_faults(pr
                for one in result["checks"]), result["checks"]
     project.run(1, "replay", project.schedule)
     if how == "recovered":
-        project.run(1, "check")
+        project.run(1, "check", "--schedule-dir", project.directory)
         project.write("breaks-on-edit", *settings, variant="fixed")
         project.run(0, "replay", project.schedule)
 
@@ -155,7 +155,7 @@ def test_a_derived_edit_that_breaks_the_controller_is_a_bug(project):
 @pytest.mark.parametrize("variant", ["faulty", "fixed"])
 def test_success_during_a_rollout_is_a_warning(project, variant):
     project.write("ready-in-rollout", table.CHANGE, variant=variant)
-    output = project.run(0, "check")
+    output = project.run(0, "check", "--schedule-dir", project.directory)
     is_reported = "App shop/main reports success before its rollout has ended" in output
     assert (is_reported, "WARNING" in output) == (variant == "faulty",) * 2, output
 

@@ -994,6 +994,7 @@ class TestKustomize:
         line = real.read().splitlines().index("invariant:") + 2
         assert f"stopgap.yaml:{line}: invalid invariant" in real.stopgap(2, "try")
 
+    @pytest.mark.nightly(stage="try")
     def test_a_workload_has_the_same_results_alone_and_with_another(self, real):
         real.init(KUBEBUILDER, "--", CONTROLLERS)
         real.edit("workloads:", "workloads:\n  create: {apply: [config/samples/task.yaml]}")
@@ -1017,6 +1018,7 @@ class TestVerifiedInit:
         real.environment["PATH"] = os.pathsep.join(
             [f"{TREE}/.stopgap/kubectl/bin", os.environ["PATH"], os.path.dirname(CONTROLLERS)])
 
+    @pytest.mark.nightly(stage="try")
     def test_a_sample_that_does_not_work_is_explained(self, real):
         event = json.dumps({
             "apiVersion": "v1", "kind": "Event", "metadata": {"name": "a"}, "type": "Warning",

@@ -277,6 +277,8 @@ class TestRecord:
                           apply=[str(EXAMPLES / "scripts.yaml")])
 
     def test_a_script_becomes_a_workload_that_finds_a_bug(self, project):
+        project.write("stopgap.yaml", project.read() + yaml.dump({"rules": [{
+            "match": {"check": ["edits"]}, "action": "ignore", "reason": "A Task runs once."}]}))
         output = project.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
             kubectl create configmap notes --from-literal=a=b
             kubectl get crd,namespaces
@@ -312,6 +314,7 @@ class TestRecord:
         assert "Extra ConfigMap scripts/backup" in project.stopgap(1, "try", "--faults=crash")
         assert "exists" in project.stopgap(2, "record", "e2e", "--", "true")
 
+    @pytest.mark.nightly(stage="try")
     def test_an_owner_reference_holds_in_other_runs(self, project):
         project.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
             kubectl create -f task.yaml
@@ -325,6 +328,7 @@ class TestRecord:
         project.expect("Secret: true", "Task: true")
         project.stopgap(0, "check", "--seed=2")
 
+    @pytest.mark.nightly(stage="try")
     def test_a_value_that_looks_like_an_expression_is_kept(self, project):
         project.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
             kubectl create configmap text --from-literal='a=${cel: "<}'

@@ -127,6 +127,7 @@ def test_is_found(try_program, example):
     assert any(example.trigger in trace for trace in traces), output
 
 
+@pytest.mark.nightly(stage="try")
 def test_recovers_from_a_failed_pod(try_program):
     code, report, output = try_controller(
         try_program, [CONTROLLERS, "random-name"], {"faults": ["all"]})
@@ -165,6 +166,7 @@ def test_fatal_panic_differs_from_invalid_input(try_program):
         assert (code, report.get("verdict")) == expected, output
 
 
+@pytest.mark.nightly(stage="try")
 def test_inherited_value_is_passed_but_not_saved(try_program):
     secret = "inherited-secret"
     task = pathlib.Path(EXAMPLES, "task.yaml").read_text("utf-8").replace("backup", secret)

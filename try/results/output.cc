@@ -17,6 +17,7 @@
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
+#include "try/faults/lists.h"
 #include "try/oracles/checks/pod_history.h"
 #include "try/oracles/reference/unreachable.h"
 #include "try/results/result.h"
@@ -54,8 +55,10 @@ void Output::WarnOfEach(const std::string& label, const std::vector<std::string>
 // The command has Stopgap's own path, which must stay as it is.
 void Output::WarnOfBug(const std::string& prefix, const RunResult& bug,
                        const std::string& replay) const {
+  const RunRequest& request = bug.run->request;
   const std::string line = Redactor().Redact(
-      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.run->request)));
+      absl::StrCat("found: ", TitleOf(bug.Leading()),
+                   FaultsIn(request).empty() ? ", with " : ", when ", Describe(request)));
   base::Warn(
       absl::StrCat(prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
 }

@@ -47,14 +47,6 @@ Lines WithSectionsOf(const Lines& other, const Lines& lines) {
   return kept;
 }
 
-void AppendLines(const char* label, const Lines& lines, std::string& text) {
-  constexpr size_t kListedMax = 3;
-  for (const std::string& line : lines | std::views::take(kListedMax))
-    absl::StrAppend(&text, "  ", label, ": ", line, "\n");
-  if (lines.size() > kListedMax)
-    absl::StrAppend(&text, "  ", label, ": ... and ", lines.size() - kListedMax, " more\n");
-}
-
 }  // namespace
 
 // The lines outside a longest common subsequence differ, so a row that has moved counts too.
@@ -75,18 +67,21 @@ Drift DriftBetween(const std::string& old, const std::string& now, bool omits_se
       ++i;
       ++j;
     } else if (j == right.size() || (i < left.size() && common[i + 1][j] >= common[i][j + 1])) {
-      drift.old_lines.push_back(left[i++]);
+      drift.push_back("was: " + left[i++]);
     } else {
-      drift.new_lines.push_back(right[j++]);
+      drift.push_back("now: " + right[j++]);
     }
   }
   return drift;
 }
 
 std::string DriftText(const Drift& drift) {
+  constexpr size_t kListedMax = 12;
   std::string text;
-  AppendLines("was", drift.old_lines, text);
-  AppendLines("now", drift.new_lines, text);
+  for (const std::string& line : drift | std::views::take(kListedMax))
+    absl::StrAppend(&text, "  ", line, "\n");
+  if (drift.size() > kListedMax)
+    absl::StrAppend(&text, "  ... and ", drift.size() - kListedMax, " more lines\n");
   return text;
 }
 

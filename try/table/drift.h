@@ -8,18 +8,15 @@
 
 namespace try_ {
 
-// The lines that only one of two tables has. Blank lines, line ends and the padding of cells do not
-// count, so that a formatter may touch the file.
-struct Drift {
-  std::vector<std::string> old_lines = {}, new_lines = {};
-
-  [[nodiscard]] bool empty() const { return old_lines.empty() && new_lines.empty(); }
-};
+// The lines that only one of two tables has, in the order of a diff, after "was: " or "now: ".
+// Blank lines, line ends and the padding of cells do not count, so that a formatter may touch the
+// file.
+using Drift = std::vector<std::string>;
 
 // Both are Markdown. If `omits_sections`, the sections that only `old` has are not compared.
 Drift DriftBetween(const std::string& old, const std::string& now, bool omits_sections);
 
-// Returns the first few lines of each, after "was: " and "now: ".
+// Returns the first lines, and how many follow.
 std::string DriftText(const Drift& drift);
 
 // Returns whether a file's content is empty or a table of `try`, which may then be replaced.

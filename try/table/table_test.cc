@@ -240,7 +240,11 @@ TEST(TableDrift, HasTheRowsThatDifferOrHaveMoved) {
           .empty());
   const std::string first = "# T\nOne two.\n## a\n| x | 1 |\n| y | 2 |\n";
   EXPECT_TRUE(DriftBetween(old, first, true).empty());
-  EXPECT_THAT(DriftBetween(old, first, false).old_lines, ElementsAre("## b", "| z | 3 |"));
+  EXPECT_THAT(DriftBetween(old, first, false), ElementsAre("was: ## b", "was: | z | 3 |"));
+  EXPECT_EQ(
+      DriftText(DriftBetween("|a\n|k\n|b\n|c\n|d", "|A\n|k\n|B\n|C\n|D", false)),
+      "  was: |a\n  now: |A\n  was: |b\n  was: |c\n  was: |d\n  now: |B\n  now: |C\n  now: |D\n");
+  EXPECT_THAT(DriftText(Drift(14, "was: x")), testing::EndsWith("x\n  ... and 2 more lines\n"));
   EXPECT_EQ(DriftText(DriftBetween(old, "# T\nOne two.\n## a\n| y | 2 |\n| x | 1 |\n", true)),
             "  was: | x | 1 |\n  now: | x | 1 |\n");
 }
