@@ -65,8 +65,8 @@ std::string LastCellOf(const WriteTable::Row& row) {
 TEST(TableTest, CheckNamesOnlyTheRowsThatWereEdited) {
   const std::string checkout = base::Root();
   const std::string copy = testing::TempDir() + "/edited";
-  const std::string edited =
-      absl::StrReplaceAll(SourceOf("docs/gate/durable-writes.md"), {{"a late create", "a while"}});
+  const std::string edited = absl::StrReplaceAll(SourceOf("docs/gate/durable-writes.md"),
+                                                 {{"waits for a late create", "waits"}});
   std::filesystem::remove_all(copy);
   ASSERT_TRUE(base::WriteFile(copy + "/docs/gate/durable-writes.md", edited).ok());
   const std::string page = "docs/gate/all-writes.md";

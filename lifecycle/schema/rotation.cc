@@ -1,7 +1,7 @@
 #include "lifecycle/schema/rotation.h"
 
-#include <utility>
 #include <algorithm>
+#include <utility>
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
@@ -21,9 +21,8 @@ using dispatch::StepResult;
 constexpr const char* kBindingChanged = api::reason::kExecutionBindingChanged;
 
 bool HasEvidence(const api::PtahSchemaStatus& status) {
-  const bool has_condition = std::ranges::any_of(status.conditions(), [](const auto& one) {
-    return one.type() != api::condition::kStalled;
-  });
+  const bool has_condition = std::ranges::any_of(
+      status.conditions(), [](const auto& one) { return one.type() != api::condition::kStalled; });
   return status.has_active_operation() || status.has_pending_observation() || status.has_plan() ||
          status.has_applied() || status.observed_generation() != 0 || !status.phase().empty() ||
          has_condition || status.has_source() || status.has_target();

@@ -24,8 +24,8 @@ struct Course {
 // Returns sentences whose first lacks its subject, such as "waits about a minute. It never creates
 // Job `a`.", or "" if `found` equals `usual`. `earlier` has the writes before both. `ending` is a
 // clause of ending.h, or empty.
-std::string RecoveryText(Course usual, Course found,
-                         const std::vector<DurableWrite>& earlier, const std::string& ending);
+std::string RecoveryText(Course usual, Course found, const std::vector<DurableWrite>& earlier,
+                         const std::string& ending);
 
 }  // namespace try_
 
