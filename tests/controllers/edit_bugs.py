@@ -58,7 +58,8 @@ def has_odd_variants(app):
         delete(get("ConfigMap", "monitor"))
     keep(app, "settings", texts_of(app, "image", "size"))
     notes = {"annotations": {"generation": str(app["metadata"]["generation"])}}
-    if (found := get("ConfigMap", "settings"))["metadata"].get("annotations") != notes["annotations"]:
+    found = get("ConfigMap", "settings")
+    if found["metadata"].get("annotations") != notes["annotations"]:
         patch(found, notes)
     return report(app)
 
