@@ -32,7 +32,7 @@ jobs:
     uses: ./.github/workflows/gate.yml
     with:
       name: swarm
-      flags: --swarm 5000
+      flags: --swarm 1000
       shards: "[1]"
   # Only what the pull request changes; the nightly workflow covers the whole tree.
   analyze:

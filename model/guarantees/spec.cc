@@ -358,12 +358,10 @@ std::span<const Guarantee> Guarantees() {
 
       {.name = "sql-is-authorized",  // With NamesItsSender and IsAdmittedToItsRealm.
        .headline = "no SQL runs without authorization",
-       .sentence = "An Apply starts only for the release that an unsuspended spec names, if no "
-                   "applied file has changed and its realm and policy allow it. A required "
-                   "approval names its plan and the real sender, who may approve, and is unused. "
-                   "The Job runs only that verified plan, and only on the plan's database. It is "
-                   "not created after a change to the plan's spec, binding or verification policy, "
-                   "nor on an approval that is stale or precedes a refused verification.",
+       .sentence = "An Apply starts only for an unsuspended spec's release, if its history, realm "
+                   "and policy allow it. A required approval names its plan and its entitled "
+                   "sender, and is neither used nor void. The Job is created only while that "
+                   "verified plan is current, and runs only it, on the plan's database.",
        .clauses =
            {{"wanted", IsStillWanted,
              "{id} was marked as dispatched although the spec is suspended or names another "
@@ -433,11 +431,10 @@ std::span<const Guarantee> Guarantees() {
       // With ReadyIsTrue, OnlyARunIsCredited, ObstacleIsShown and FindingStaysShown.
       {.name = "status-is-true",
        .headline = "a recorded outcome and Ready are true",
-       .sentence = "A recorded outcome is unknown, or agrees with what the executor did. "
-                   "`status.applied` names the plan, artifact and database of a run that "
-                   "completed. If Ready is True and the observed generation is N, a reading has "
-                   "found N's release in N's database. Whatever stops a resource is in its status "
-                   "for as long as it lasts, unless the status cannot be written.",
+       .sentence = "A recorded outcome is unknown or true. `status.applied` names the plan, "
+                   "artifact and database of a completed run. If Ready is True for generation N, "
+                   "a reading has found N's release in N's database. Whatever stops a resource is "
+                   "in its status while it lasts, unless that cannot be written.",
        .clauses = {{"outcome", OutcomeIsTrue,
                     "the recorded outcome of {id} is not what its executor did"},
                    {"database", OutcomeIsOfThePlannedDatabase,
