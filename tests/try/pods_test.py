@@ -110,6 +110,7 @@ def project(try_program, directory):
     return Project(try_program, directory)
 
 
+@pytest.mark.nightly(stage="pods")
 def test_the_example_loses_its_keys_and_the_fixed_one_does_not(project):
     project.prepare_redis()
     project.give_to_nobody()

@@ -1057,12 +1057,13 @@ class TestVerifiedInit:
         crd["spec"]["versions"][0]["subresources"]["scale"] = {
             "specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size"}
         real.write({"crd.yaml": yaml.safe_dump(crd), "task.yaml": TASK, "start": f"""
-            kubectl get -n default tasks --watch -o yaml | sed -un 's/.*size: 2/panic: too large/p' &
+            kubectl get -n default tasks --watch -o yaml |
+                sed -un 's/.*size: 2/panic: too large/p' &
             exec {CONTROLLERS} random-name"""})
         output = real.stopgap(0, "init", "--", "sh", "start")
         assert "BUG: the controller panics (after step 1)" in output
-        assert [list(step) for step in yaml.safe_load(real.read())["workloads"]["task"]["steps"]] == [
-            ["delete"], ["apply"]]
+        steps = yaml.safe_load(real.read())["workloads"]["task"]["steps"]
+        assert [list(step) for step in steps] == [["delete"], ["apply"]]
 
     def test_adds_the_crd_and_the_object_that_the_controller_lacks(self, real):
         store = CRD.replace("task", "store").replace("Task", "Store")

@@ -136,6 +136,7 @@ class TestCauses:
 
 
 class TestReplay:
+    @pytest.mark.nightly(stage="try")
     def test_a_fix_must_hold_for_each_sample(self, project):
         project.use("backup", apply=[], workloads={"large": {"apply": [APP]},
                                                    "small": {"apply": ["objects/changed.yaml"]}})
@@ -149,6 +150,7 @@ class TestReplay:
         project.use("backup applies")
         project.stopgap(125, "replay", project.found)
 
+    @pytest.mark.nightly(stage="try")
     def test_a_fix_must_keep_an_invariant_that_is_newer_than_the_schedule(self, project):
         project.use("backup")
         project.bugs(1)

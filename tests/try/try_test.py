@@ -95,7 +95,8 @@ def in_both_tiers(name, example, faults):
     nightly = pytest.mark.nightly(stage="try")
     starts_slowly = name == "left-behind"
     return [pytest.param(example._replace(workload={**example.workload, "faults": faults}),
-                         id=name, marks=nightly if starts_slowly else pytest.mark.xdist_group(name)),
+                         id=name,
+                         marks=nightly if starts_slowly else pytest.mark.xdist_group(name)),
             pytest.param(example, id=f"{name}-all-faults", marks=nightly)]
 
 
