@@ -36,7 +36,6 @@ def test_denied_namespaces_are_reported_with_the_remedies(try_program, directory
     assert re.search(r"(?s)restrict_unprivileged_userns=0.*--allow-host-network", run.stderr)
 
 
-@pytest.mark.nightly(stage="try")
 def test_the_fixed_example_passes_as_a_shard(stopgap):
     stopgap.report(3, "try --example fixed --shard 1/1 --json 1.json")  # No verdict yet.
     assert "verdict: no bugs" in stopgap.report(0, "merge 1.json")
