@@ -188,10 +188,10 @@ sarif::Result SarifResult(const CauseReport& cause, const std::string& details) 
     *result.add_related_locations() = LocationOf(place.source(), place.what());
   }
   AddFlow(cause.timeline(), result);
-  (*result.mutable_partial_fingerprints())["stopgapCause/v1"] = FingerprintOf(cause);
-  // GitHub would otherwise hash the line, which several findings may share.
-  (*result.mutable_partial_fingerprints())["primaryLocationLineHash"] =
-      base::Sha256Hex(FingerprintOf(cause)).substr(0, 16) + ":1";
+  sarif::Fingerprints& fingerprints = *result.mutable_partial_fingerprints();
+  fingerprints.set_cause(FingerprintOf(cause));
+  fingerprints.set_primary_location_line_hash(base::Sha256Hex(fingerprints.cause()).substr(0, 16) +
+                                              ":1");
   return result;
 }
 

@@ -140,7 +140,7 @@ def test_a_step_that_breaks_the_controller_is_a_bug_and_the_others_get_faults(pr
                for one in result["checks"]), result["checks"]
     project.run(1, "replay", project.schedule)
     if how == "recovered":
-        project.run(1, "check", "--schedule-dir", project.directory)
+        project.run(1, "check", "--schedule-dir", project.directory / "checked")
         project.write("breaks-on-edit", *settings, variant="fixed")
         project.run(0, "replay", project.schedule)
 
