@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -74,6 +76,24 @@ uint32_t WorkersWithin(Capacity capacity, uint64_t worker_bytes) {
   const uint64_t fitting = (capacity.memory_bytes - parent_bytes) / worker_bytes;
   return static_cast<uint32_t>(
       std::clamp<uint64_t>(std::min(capacity.cores, fitting), 1, kWorkersMax));
+}
+
+uint64_t MemoryBytesOf(int process, const std::string& root) {
+  const auto numbers_in = [](const std::filesystem::path& file) {
+    std::ifstream text(file);
+    return std::vector<uint64_t>(std::from_range, std::views::istream<uint64_t>(text));
+  };
+  const std::filesystem::path directory = absl::StrCat(root, "/proc/", process);
+  // All pages, the resident ones, and those of them that belong to files. See: proc_pid_statm(5).
+  const std::vector<uint64_t> pages = numbers_in(directory / "statm");
+  uint64_t bytes = pages.size() < 3 ? 0 : (pages[1] - pages[2]) * sysconf(_SC_PAGESIZE);
+  std::error_code has_ended;
+  for (std::filesystem::directory_iterator thread(directory / "task", has_ended), end;
+       thread != end; thread.increment(has_ended)) {
+    for (const uint64_t child : numbers_in(thread->path() / "children"))
+      bytes += MemoryBytesOf(static_cast<int>(child), root);
+  }
+  return bytes;
 }
 
 }  // namespace base

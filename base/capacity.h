@@ -29,6 +29,9 @@ Capacity AvailableCapacity();
 // which counts as half a worker. The result is from 1 to kWorkersMax.
 uint32_t WorkersWithin(Capacity capacity, uint64_t worker_bytes);
 
+// Returns the anonymous memory of a process and its descendants. `root` is as for CgroupLimits.
+uint64_t MemoryBytesOf(int process, const std::string& root = "");
+
 }  // namespace base
 
 #endif  // BASE_CAPACITY_H_

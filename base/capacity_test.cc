@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <cstdint>
 #include <map>
@@ -49,6 +50,16 @@ TEST(CapacityTest, ACgroupNeedNotLimitAnything) {
                                 {"/sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n"},
                                 {"/sys/fs/cgroup/memory.max", "max\n"}}),
             unlimited);
+}
+
+TEST(CapacityTest, MemoryIncludesDescendantsButNoFiles) {
+  const std::string root = testing::TempDir() + "/memory";
+  for (const auto& [path, text] : std::map<std::string, std::string>{{"1/statm", "900 30 10 1"},
+                                                                     {"1/task/2/children", "5 6 "},
+                                                                     {"5/statm", "900 7 3 1"},
+                                                                     {"8/statm", "900 500 0 1"}})
+    EXPECT_TRUE(WriteFile(root + "/proc/" + path, text).ok());
+  EXPECT_EQ(MemoryBytesOf(1, root), 24u * sysconf(_SC_PAGESIZE));
 }
 
 TEST(CapacityTest, FollowsTheAffinityMask) {

@@ -69,8 +69,9 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
   pool.open.mutable_bundle()->Assign(project.bundle().paths.begin(), project.bundle().paths.end());
   pool.open.set_bundle_title(project.bundle().title);
   pool.open.set_allow_host_network(options.allow_host_network);
-  pool.parallel =
-      options.parallel.value_or(base::WorkersWithin(base::AvailableCapacity(), kSandboxBytes));
+  const base::Capacity capacity = base::AvailableCapacity();
+  pool.parallel = options.parallel.value_or(base::WorkersWithin(capacity, kSandboxBytes));
+  if (!options.parallel) pool.memory_bytes = capacity.memory_bytes;
   pool.interrupted = base::InstallInterruptHandler();
   return pool;
 }

@@ -427,6 +427,23 @@ TEST_F(OracleTest, AReorderedStatusWarnsWithoutFurtherRuns) {
   EXPECT_GT(further_runs("['a','c']"), 0u);
 }
 
+TEST_F(OracleTest, ThePodOfAnAcceptedJobNeedsNoFurtherRuns) {
+  const auto further_runs = [&](const std::string& kind) {
+    const std::string rule =
+        "rules: [{match: {object: [" + kind + "]}, action: ignore, reason: r}]";
+    const config::Campaign campaign = config::ParseFile(rule, "").value().campaign;
+    Learn(Only(Make("App")), {.rules = {campaign.rules().begin(), campaign.rules().end()}});
+    State state = OwnerWithPod("Job", "1");
+    state.push_back(Make("App"));
+    const RunRecord& run = RunOf(Script{{state}});
+    const size_t before = runs_.size();
+    EXPECT_EQ(ErrorsIn(run).empty(), kind == "Job");
+    return runs_.size() - before;
+  };
+  EXPECT_EQ(further_runs("Job"), 0u);
+  EXPECT_GT(further_runs("Secret"), 0u);
+}
+
 TEST_F(OracleTest, ComparesOrdersAndCountsRollouts) {
   const auto with = [](const std::string& args) {
     return State{Make("Deployment", "'spec':{'template':{'args':[" + args + "]}}")};

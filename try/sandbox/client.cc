@@ -9,6 +9,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/capacity.h"
 #include "base/check.h"
 #include "base/subprocess.h"
 #include "google/protobuf/util/json_util.h"
@@ -77,6 +78,8 @@ SandboxClient::~SandboxClient() {
   }
   Kill();
 }
+
+uint64_t SandboxClient::MemoryBytes() const { return base::MemoryBytesOf(pid_); }
 
 void SandboxClient::CloseInput() {
   if (in_ >= 0) close(std::exchange(in_, -1));

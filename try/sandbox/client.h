@@ -47,6 +47,9 @@ class SandboxClient {
   // wrote one, and otherwise its last nonempty line.
   std::string ExitReason() const;
 
+  // Measures the sandbox with its API server and programs.
+  uint64_t MemoryBytes() const;
+
  private:
   void CloseInput();
   void Kill();

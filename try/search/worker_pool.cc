@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/capacity.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
@@ -315,6 +316,13 @@ void WorkerPool::Grow() {
   const int64_t run_ms = runs_done_ > 0 ? busy_ms_ / static_cast<int64_t>(runs_done_)
                                         : NowMs() - workers_[0].started_ms;
   if (run_ms * std::ssize(queue_) / std::ssize(workers_) < options_.backlog_min_ms) return;
+  if (options_.memory_bytes) {
+    // A Go heap varies by about a quarter between collections.
+    const uint64_t sandbox_bytes = workers_[0].sandbox->MemoryBytes() * 5 / 4 + 1;
+    options_.parallel = base::WorkersWithin(
+        {.cores = options_.parallel, .memory_bytes = *options_.memory_bytes}, sandbox_bytes);
+    if (workers_.size() >= options_.parallel) return;
+  }
   workers_.emplace_back();
   Start(workers_.back());
 }

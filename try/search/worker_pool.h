@@ -34,6 +34,8 @@ struct WorkerPoolOptions {
   std::string directory;             // Existing directory for snapshots.
   protocol::OpenRequest open;        // Sent to each sandbox. Its campaign must have a process.
   uint32_t parallel = 2;             // The maximum number of sandboxes.
+  // The pool grows only while sandboxes of the first one's measured size fit into this.
+  std::optional<uint64_t> memory_bytes = {};
   // If set, the pool takes its sandboxes from here first, and returns them. Otherwise they use
   // `directory` for their keys and logs too.
   SpareSandboxes* spares = nullptr;

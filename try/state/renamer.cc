@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {
@@ -22,7 +23,7 @@ Renames LongestFirst(const std::map<std::string, std::string>& symbols) {
 }
 
 Renames Within(const std::string& text, Renames renames) {
-  std::erase_if(renames, [&](const auto& one) { return !absl::StrContains(text, one.first); });
+  std::erase_if(renames, [&](const auto& one) { return !Contains(text, one.first); });
   return renames;
 }
 
@@ -31,7 +32,7 @@ std::multiset<std::string> Mentions(const StoredObject& object, const StoredObje
                                     const Renames& families) {
   std::multiset<std::string> mentions;
   for (const StoredObject* other : all) {
-    const size_t at = other->text.find(object.facts.name());
+    const size_t at = Find(other->text, object.facts.name());
     if (other == &object || at == std::string::npos) continue;
     const size_t line = other->text.rfind('\n', at) + 1;
     mentions.insert(Renamed(other->facts.name() + other->text.substr(line, at - line), families));
@@ -82,7 +83,7 @@ void SortByStructure(StoredObjects& alike, const StoredObjects& all, const Renam
 
 std::string Renamed(std::string text, const Renames& renames) {
   for (const auto& [name, symbol] : renames) {
-    if (absl::StrContains(text, name)) text = WithWord(text, name, symbol);
+    if (Contains(text, name)) text = WithWord(text, name, symbol);
   }
   return text;
 }

@@ -1,6 +1,7 @@
 #include "try/state/text.h"
 
 #include <algorithm>
+#include <cstring>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -29,11 +30,18 @@ std::string WithUids(absl::string_view text, Replacement replacement) {
   return absl::StrCat(out, text);
 }
 
+size_t Find(absl::string_view text, absl::string_view part, size_t from) {
+  if (from > text.size()) return std::string::npos;
+  if (part.empty()) return from;
+  const void* found = memmem(text.data() + from, text.size() - from, part.data(), part.size());
+  return found == nullptr ? std::string::npos : static_cast<const char*>(found) - text.data();
+}
+
 std::string WithWord(const std::string& text, const std::string& word,
                      const std::string& replacement) {
   std::string out;
   size_t copied = 0;
-  for (size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
+  for (size_t at = Find(text, word); at != std::string::npos; at = Find(text, word, at + 1)) {
     const size_t end = at + word.size();
     const bool within = (at > 0 && absl::ascii_isalnum(text[at - 1])) ||
                         (end < text.size() && absl::ascii_isalnum(text[end]));
@@ -62,7 +70,7 @@ std::string Dashed(std::string address) {
 }
 
 bool HasWord(const std::string& text, const std::string& word) {
-  return absl::StrContains(text, word) && WithWord(text, word, "") != text;
+  return Contains(text, word) && WithWord(text, word, "") != text;
 }
 
 std::string WithPemBlocks(std::string text, Replacement replacement) {

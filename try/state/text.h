@@ -20,6 +20,12 @@ std::string WithUids(absl::string_view text, Replacement replacement);
 std::string WithPemBlocks(std::string text, Replacement replacement);
 std::string WithTokens(absl::string_view text, const char* separators, Replacement replacement);
 
+// Like std::string::find, but much faster in the text of an object.
+size_t Find(absl::string_view text, absl::string_view part, size_t from = 0);
+inline bool Contains(absl::string_view text, absl::string_view part) {
+  return Find(text, part) != std::string::npos;
+}
+
 // Replaces the occurrences of `word` that are not adjacent to a letter or digit.
 std::string WithWord(const std::string& text, const std::string& word,
                      const std::string& replacement);

@@ -90,6 +90,9 @@ FieldChange ChangeAt(std::vector<Segment> segments, FieldChange::Verb verb) {
   const std::string parent = segments.size() > 1 ? segments[segments.size() - 2].name : "";
   const bool is_key = IsOneOf(parent, {"annotations", "labels", "data"});
   change.set_field(absl::StrCat(is_key ? parent + "." : "", WithoutNumbers(segments.back().name)));
+  // A part of an annotation's JSON would pass for a field of the object.
+  if (change.path().starts_with("metadata.annotations."))
+    change.set_field(change.path().substr(change.path().find('.') + 1));
   return change;
 }
 
@@ -164,6 +167,33 @@ std::vector<std::string> PathsChangedBetween(const Object& before, const Object&
   return paths;
 }
 
+// Returns "a.io" for the annotation a.io/b, and otherwise "".
+std::string DomainOf(const FieldChange& change) {
+  constexpr std::string_view kPrefix = "annotations.";
+  const size_t slash = change.field().find('/');
+  if (!change.field().starts_with(kPrefix) || slash == std::string::npos) return "";
+  return change.field().substr(kPrefix.size(), slash - kPrefix.size());
+}
+
+// A framework may keep its progress in many annotations. Those of one domain are joined, and
+// follow the other fields.
+std::vector<std::string> FieldTextsOf(const std::vector<FieldChange>& changes) {
+  std::map<std::string, std::vector<std::string>> by_domain;
+  for (const FieldChange& change : changes) {
+    std::vector<std::string>& texts = by_domain[DomainOf(change)];
+    if (!std::ranges::contains(texts, FieldTextOf(change))) texts.push_back(FieldTextOf(change));
+  }
+  std::vector<std::string> fields;
+  for (const auto& [domain, texts] : by_domain) {
+    if (domain.empty() || texts.size() == 1) {
+      fields.append_range(texts);
+    } else {
+      fields.push_back("annotations of " + Backquoted(domain));
+    }
+  }
+  return fields;
+}
+
 std::string Listed(const std::vector<std::string>& items, const char* last_separator) {
   if (items.size() < 2) return absl::StrJoin(items, "");
   return absl::StrCat(absl::StrJoin(items.begin(), items.end() - 1, ", "), last_separator,
@@ -230,11 +260,7 @@ std::string TextOf(const WriteName& name) {
   std::vector<std::string> clauses;
   const auto have_one_verb = [](const auto& a, const auto& b) { return a.verb() == b.verb(); };
   for (const auto& changes : name.changes() | std::views::chunk_by(have_one_verb)) {
-    std::vector<std::string> fields;
-    for (const FieldChange& change : changes) {
-      if (!std::ranges::contains(fields, FieldTextOf(change)))
-        fields.push_back(FieldTextOf(change));
-    }
+    std::vector<std::string> fields = FieldTextsOf(std::ranges::to<std::vector>(changes));
     if (const size_t count = fields.size(); count > kListedMax) {
       fields.resize(kListedMax - 1);
       fields.push_back(absl::StrCat(count - fields.size(), " more fields"));

@@ -35,6 +35,17 @@ func HasExited(pid int) bool {
 	return isZombie && len(Threads(pid)) <= 1
 }
 
+// Ticks returns the CPU time of a process and of the children that it has waited for, in clock ticks.
+func Ticks(pid int) (sum int) {
+	const first, count = 11, 4 // utime, stime, cutime and cstime in proc_pid_stat(5)
+	if fields := statOf(fmt.Sprint("/proc/", pid)); len(fields) >= first+count {
+		for _, ticks := range numbers(fields[first : first+count]) {
+			sum += ticks
+		}
+	}
+	return sum
+}
+
 // AwaitSleep waits for up to ten seconds until no thread of a process or its descendants has work.
 func AwaitSleep(pid int) {
 	for began, looks := time.Now(), 0; looks < 2 && time.Since(began) < 10*time.Second; looks++ {

@@ -31,6 +31,7 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/upstream"
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/affinity"
 	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
@@ -258,6 +259,7 @@ func (s *sandbox) openWorld(q *protocol.OpenRequest) error {
 	if !q.Campaign.GetRealTime() {
 		if virtual, err := lockstep.Open(q.Tracer, s.isolated); err == nil {
 			s.world = virtual
+			go affinity.Keep(s.interrupted)
 		} else {
 			s.clockWarning = fmt.Sprintf("runs use real time, so they are not reproducible and long timers are not tested: %v", err)
 		}
