@@ -36,6 +36,20 @@ workloads:
         !o.?status.activeOperation.dispatchNotAfter.hasValue() ||
         timestamp(object.metadata.creationTimestamp) < timestamp(o.status.activeOperation.dispatchNotAfter))
 
+  lost-commit:  # G3
+    apply: [workload/always.yaml]
+    faults: [lost-response]
+    focus: [PtahMigration sets lastRun]  # SQL is in any focus.
+    invariant:
+      # A run that is recorded as failed has left no row of its transaction.
+      - >-
+        PtahMigration: object.?status.lastRun.outcome.orValue("") != "Failed" ||
+        externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 0
+    rules:
+      - match: {check: [state, effects, progress, recovery]}
+        action: ignore
+        reason: This workload tests only its invariant.
+
   repeated-apply:  # G4
     postgres:
       setup: CREATE TABLE credits (amount integer); INSERT INTO credits VALUES (100), (100)

@@ -63,6 +63,17 @@ rules:
     action: ignore
     reason: From the mark to the response to the Job's create, a migration's outcome may be unknown.
   - match:
+      check: [state, omitted, kept, late, recovery]
+      fault:
+        - {kind: [crash, lost-response], write: PtahSchema sets dispatchStarted}
+        - {kind: [lost-response], write: Job ptah-apply-* is created}
+      state:
+        - >-
+          PtahSchema: object.status.phase == "AwaitingApproval" && objects.exists(o, o.kind == "PtahSchemaApproval") &&
+          !("public.customers" in externalState.postgres.databases.crm.tables)
+    action: ignore
+    reason: So may a schema's. Its proof then finds no change, and it asks for a new approval.
+  - match:
       check: [state]
       fault: [{kind: [early-step]}]
       state:

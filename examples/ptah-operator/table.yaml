@@ -58,6 +58,11 @@ workloads:
           fault:
             - {kind: [crash, lost-response], write: PtahSchema sets dispatchStarted}
             - {kind: [lost-response], write: Job ptah-apply-* is created}
-          state: ['PtahSchema: object.status.?pendingObservation.outcome.orValue("") == "OutcomeUnknown"']
+          state:
+            # The proof may wait for longer than the horizon.
+            - 'PtahSchema: object.status.?pendingObservation.outcome.orValue("") == "OutcomeUnknown"'
+            - >-
+              PtahSchema: object.status.phase == "AwaitingApproval" && objects.exists(o, o.kind == "PtahSchemaApproval") &&
+              !("public.customers" in externalState.postgres.databases.crm.tables)
         action: ignore
-        reason: The outcome is unknown by design, and its proof waits for longer than the horizon.
+        reason: The outcome is unknown by design.

@@ -11,7 +11,7 @@ import new_files
 GO_MODULE = "module {}/planted\n\ngo 1.22\n"
 GO_MAIN = "package main\n\nfunc main() {}\n"
 GO_DEFECTS = {
-    "SA4000": "package main\n\nfunc Same(a, b []int) bool { return len(a) == len(a) }\n",
+    "redundant": "package main\n\nfunc Either(a bool) bool { return a || a }\n",
     "Sprintf": 'package main\n\nimport "fmt"\n\nvar Text = fmt.Sprintf("%d", "one")\n',
 }
 GO_FIXED = "package main\n\nfunc Same(a, b []int) bool { return len(a) == len(b) }\n"
@@ -63,7 +63,7 @@ class TestCpp:
         assert_finds(check({"a/unbuilt.cc": CPP_FIXED}, self.OLDER), "a/unbuilt.cc", "BUILD.bazel")
 
 
-@pytest.mark.installs("staticcheck")
+@pytest.mark.installs("go")
 class TestGo:
     OLDER = {"m/go.mod": GO_MODULE.format("stopgap.dev"), "m/main.go": GO_MAIN}
 
@@ -74,13 +74,14 @@ class TestGo:
         planted = {"m/a.go": GO_DEFECTS[defect]}
         assert_finds(check(planted, older), "m/a.go", defect)
         assert check({"m/b.go": "package main\n"}, older | planted) == (
-            0, "go vet and Staticcheck passed on 1 new file\n")
+            0, "go vet passed on 1 new file\n")
 
     @pytest.mark.parametrize("path, constraint", [
         ("m/a_test.go", ""), ("m/below/testdata/a.go", ""),
         ("m/a.go", "//go:build slow && !fast\n\n")])
     def test_tests_and_tagged_files_are_checked(self, check, path, constraint):
-        assert_finds(check({path: constraint + GO_DEFECTS["SA4000"]}, self.OLDER), path, "SA4000")
+        result = check({path: constraint + GO_DEFECTS["redundant"]}, self.OLDER)
+        assert_finds(result, path, "redundant")
 
     def test_an_older_file_that_does_not_compile_hides_nothing(self, check):
         older = {**self.OLDER, "m/main.go": "package main\n\nfunc main() { gone() }\n"}

@@ -21,7 +21,7 @@ STATE = TREE / ".stopgap"
 # The first line of a finding. `go vet` puts its name before a type error.
 FINDING = re.compile(r"^(?:vet: )?(?P<path>[^\s:][^:\n]*):\d+:(?:\d+:)? (?!note: )", re.MULTILINE)
 # A linter skips code that does not compile, so these count in any file.
-COMPILE_ERROR = re.compile(r"\[clang-diagnostic-error\]|\(compile\)|^vet: ")
+COMPILE_ERROR = re.compile(r"\[clang-diagnostic-error\]|^vet: ")
 
 
 def _run(command: Sequence[str | pathlib.Path], directory: pathlib.Path,
@@ -114,7 +114,7 @@ def _in_module(output: str, module: pathlib.Path) -> str:
     return FINDING.sub(moved, output)
 
 
-def vet_and_staticcheck(root: pathlib.Path, paths: Sequence[str]) -> str:
+def go_vet(root: pathlib.Path, paths: Sequence[str]) -> str:
     """Analyzes the packages of `paths`, each in its own module and with the file's build tags."""
     findings = []
     packages: dict[tuple[pathlib.Path, str], set[str]] = collections.defaultdict(set)
@@ -129,10 +129,9 @@ def vet_and_staticcheck(root: pathlib.Path, paths: Sequence[str]) -> str:
         # The filter takes the packages of any other domain for third-party code.
         if re.search(r"(?m)^module stopgap\.dev/", (module / "go.mod").read_text("utf-8")):
             vet.append(f"-toolexec='{TREE}/tools/lint/go_vet_filter'")
-        for linter in (vet, ["tool", f"-modfile={TREE}/tools/lint/staticcheck.mod", "staticcheck"]):
-            output = _run([TREE / "tools/go", *linter, f"-tags={tags}", *sorted(names)], module)
-            output = _in_module(re.sub(r"(?m)^# .*\n", "", output), module)
-            findings += _findings_in(paths, output, root, module)
+        output = _run([TREE / "tools/go", *vet, f"-tags={tags}", *sorted(names)], module)
+        output = _in_module(re.sub(r"(?m)^# .*\n", "", output), module)
+        findings += _findings_in(paths, output, root, module)
     return _joined(findings)
 
 

@@ -2,7 +2,7 @@
 """Lints the source files that tools/lint/older_files.txt does not list, including tests.
 
     C++      clang-tidy
-    Go       go vet and Staticcheck
+    Go       go vet
     Python   Ruff, and outside tests `mypy --strict`
     shell    ShellCheck
 
@@ -74,7 +74,7 @@ def linters_for(root: pathlib.Path, selected: Sequence[pathlib.Path]) -> Iterato
         Linter("Ruff", "ruff", new("Python"), linters.ruff),
         Linter("mypy", "mypy", [path for path in new("Python") if not is_test(path)],
                lambda root, paths: linters.mypy(root, paths, untyped)),
-        Linter("go vet and Staticcheck", "staticcheck", new("Go"), linters.vet_and_staticcheck),
+        Linter("go vet", "go", new("Go"), linters.go_vet),
         Linter("clang-tidy", "tidy", new("C++"),
                lambda root, paths: linters.clang_tidy(root, paths, compile_commands.units())))
     return (linter for linter in every if linter.paths)

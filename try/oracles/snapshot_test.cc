@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -81,6 +82,25 @@ TEST_F(SnapshotStoreTest, AGeneratedNameOfOneRunDoesNotRenameAnOwnerInAnother) {
   after_other.Get(other_run);
   EXPECT_NE(after_other.Get(run).Find(ObjectNamed("App", "", "a-bcdfg")), nullptr);
   EXPECT_EQ(after_other.KeyOf(run), alone.KeyOf(run));
+}
+
+TEST_F(SnapshotStoreTest, TheRandomNamesOfTheirPodsDoNotOrderTwoJobs) {
+  const auto put = [&](const std::string& first, const std::string& second) {
+    std::vector<std::string> objects;
+    for (const auto& [job, pod, task] :
+         {std::tuple("a-bcdfg", first, "read"), std::tuple("a-hjklm", second, "prove")}) {
+      objects.push_back(absl::StrCat(R"({"kind":"Job","metadata":{"generateName":"a-","name":")",
+                                     job, R"(","uid":")", job, R"("},"spec":{"task":")", task,
+                                     R"("}})"));
+      objects.push_back(absl::StrCat(R"({"kind":"Pod","metadata":{"generateName":")", job,
+                                     R"(-","name":")", job, "-", pod, R"(","uid":")", pod,
+                                     R"(","labels":{"job":")", job, R"("}}})"));
+    }
+    return Put(objects);
+  };
+  SnapshotStore snapshots(directory_);
+  EXPECT_EQ(DescribeAll(snapshots, put("bbbbb", "ccccc"), put("ccccc", "bbbbb")),
+            std::vector<std::string>());
 }
 
 TEST_F(SnapshotStoreTest, ATimestampIsNoSecretValue) {

@@ -35,7 +35,8 @@ std::multiset<std::string> Mentions(const StoredObject& object, const StoredObje
     const size_t at = Find(other->text, object.facts.name());
     if (other == &object || at == std::string::npos) continue;
     const size_t line = other->text.rfind('\n', at) + 1;
-    mentions.insert(Renamed(other->facts.name() + other->text.substr(line, at - line), families));
+    mentions.insert(
+        Renamed(other->facts.name() + " " + other->text.substr(line, at - line), families));
   }
   return mentions;
 }

@@ -80,6 +80,7 @@ func renderFor(version string, o Options) ([]byte, error) {
 	if err := chartutil.ProcessDependencies(chart, values); err != nil {
 		return nil, err
 	}
+	warnOfAbsent(chart, o.Warnings)
 	crds := chart.CRDObjects() // of the enabled subcharts, which come in the order of a map
 	slices.SortFunc(crds, func(a, b helm.CRD) int { return strings.Compare(a.Filename, b.Filename) })
 	installed, err := installedCRDs(crds, o)
@@ -125,7 +126,10 @@ func valuesOf(o Options) (map[string]any, error) {
 	return all, nil
 }
 
-// load adds the local subcharts that charts/ lacks, and omits the remote ones. Helm would ask for
+// absentAnnotation marks the empty stand-in of a subchart, and has its name before any alias.
+const absentAnnotation = "stopgap.dev/absent"
+
+// load adds the local subcharts that charts/ lacks, and an empty one for each remote one. Helm would ask for
 // `helm dependency build`, which needs the network.
 func load(o Options) (*helm.Chart, error) {
 	chart, err := loader.Load(o.Path)
@@ -135,11 +139,13 @@ func load(o Options) (*helm.Chart, error) {
 	if chart.Metadata.Type == "library" {
 		return nil, errors.New("a library chart cannot be installed")
 	}
-	var kept []*helm.Dependency
 	for _, wanted := range chart.Metadata.Dependencies {
 		path, isLocal := strings.CutPrefix(wanted.Repository, "file://")
+		isWanted := func(c *helm.Chart) bool {
+			return c.Name() == wanted.Name && c.Metadata.Annotations[absentAnnotation] == ""
+		}
 		switch {
-		case slices.ContainsFunc(chart.Dependencies(), func(c *helm.Chart) bool { return c.Name() == wanted.Name }):
+		case slices.ContainsFunc(chart.Dependencies(), isWanted):
 		case isLocal:
 			if !filepath.IsAbs(path) {
 				path = filepath.Join(o.Path, path)
@@ -150,13 +156,26 @@ func load(o Options) (*helm.Chart, error) {
 			}
 			chart.AddDependency(subchart)
 		default:
-			fmt.Fprintf(o.Warnings, "skipped the subchart %s; `helm dependency build` downloads it\n", wanted.Name)
-			continue
+			wanted.Version = "0.0.0"
+			chart.AddDependency(&helm.Chart{Metadata: &helm.Metadata{
+				Name: wanted.Name, Version: wanted.Version, Annotations: map[string]string{absentAnnotation: wanted.Name},
+			}})
 		}
-		kept = append(kept, wanted)
 	}
-	chart.Metadata.Dependencies = kept
 	return chart, nil
+}
+
+// warnOfAbsent names the subcharts that the values enable, but that load has not found.
+func warnOfAbsent(chart *helm.Chart, warnings io.Writer) {
+	names := map[string]bool{}
+	for _, enabled := range chart.Dependencies() {
+		if name := enabled.Metadata.Annotations[absentAnnotation]; name != "" {
+			names[name] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		fmt.Fprintf(warnings, "skipped the subchart %s; `helm dependency build` downloads it\n", name)
+	}
 }
 
 // installedCRDs returns the CRDs that exist when Helm renders a chart: its own, and then those of Options.CRDs.

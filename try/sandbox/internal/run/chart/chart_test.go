@@ -152,3 +152,20 @@ func TestTheAPIsAreThoseThatARealServerLists(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnEnabledSubchartIsMissed(t *testing.T) {
+	o := chartWith(t, "data: [a]")
+	metadata := `{apiVersion: v2, name: a, version: 1.0.0, dependencies: [
+		{name: db, alias: store, version: 2.x, repository: "https://charts.example", condition: store.enabled}]}`
+	if err := os.WriteFile(filepath.Join(o.Path, "Chart.yaml"), []byte(strings.ReplaceAll(metadata, "\t", " ")), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, isEnabled := range []bool{true, false} {
+		var warnings strings.Builder
+		o.Set, o.Warnings = []string{"store.enabled=" + strconv.FormatBool(isEnabled)}, &warnings
+		rendered(t, o)
+		if strings.Contains(warnings.String(), "skipped the subchart db;") != isEnabled {
+			t.Errorf("enabled: %t, warnings: %q", isEnabled, &warnings)
+		}
+	}
+}
