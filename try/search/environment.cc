@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -27,17 +28,6 @@ std::string JsonEscaped(const std::string& value, Charset charset = Charset::kUt
   return quoted.substr(1, quoted.size() - 2);
 }
 
-// Escapes all but the unreserved characters of RFC 3986, as for a password in a URL.
-std::string PercentEncoded(const std::string& value) {
-  std::string encoded;
-  for (const char c : value) {
-    const bool is_unreserved = absl::ascii_isalnum(c) || absl::StrContains("-._~", c);
-    encoded += is_unreserved ? std::string(1, c)
-                             : absl::StrFormat("%%%02X", static_cast<unsigned char>(c));
-  }
-  return encoded;
-}
-
 // Returns the forms in which `value` may appear in a log or an object.
 std::vector<std::string> FormsOf(const std::string& value) {
   if (value.size() < kRedactedBytesMin) return {};
@@ -57,14 +47,47 @@ std::vector<std::string> FormsOf(const std::string& value) {
   // The name of an entry escapes brackets; see EntriesIn.
   for (const std::string& item : {value, JsonEscaped(value)})
     forms.push_back(absl::StrReplaceAll(item, {{"[", "%5B"}, {"]", "%5D"}}));
-  forms.push_back(PercentEncoded(value));
   forms.push_back(absl::Base64Escape(value));
-  // Inside a longer text, the encoding depends on the value's offset.
-  for (size_t skip = 0; skip < 3; ++skip) {
-    forms.push_back(absl::Base64Escape(value.substr(skip, (value.size() - skip) / 3 * 3)));
-  }
   std::erase_if(forms, [](const std::string& form) { return form.size() < kRedactedBytesMin; });
   return forms;
+}
+
+// Returns the base64 of the whole groups of three bytes within `value`. Inside a longer text, those
+// depend on the value's offset.
+std::vector<std::string> Base64PartsOf(const std::string& value) {
+  std::vector<std::string> parts;
+  for (size_t skip = 0; skip < 3 && value.size() >= kRedactedBytesMin; ++skip) {
+    const std::string groups = value.substr(skip, (value.size() - skip) / 3 * 3);
+    parts.push_back(absl::Base64Escape(groups));
+    parts.push_back(absl::WebSafeBase64Escape(groups));
+  }
+  return parts;
+}
+
+bool IsBase64Digit(char c) { return absl::ascii_isalnum(c) || absl::StrContains("+/-_", c); }
+
+// Returns the length of the digits and the padding at the start of `text`.
+size_t Base64Length(absl::string_view text) {
+  const size_t digits = std::ranges::find_if_not(text, IsBase64Digit) - text.begin();
+  return std::min(text.find_first_not_of('=', digits), text.size());
+}
+
+// Returns the length of `value` at the start of `text`, whole or cut off, if any of its bytes may
+// be percent-encoded there. Each encoder of URLs escapes other characters. Returns 0 otherwise.
+size_t EncodedLength(absl::string_view text, absl::string_view value) {
+  size_t at = 0;
+  for (const auto& [matched, byte] : std::views::enumerate(value)) {
+    const absl::string_view rest = text.substr(at);
+    if (absl::StartsWithIgnoreCase(rest, absl::StrFormat("%%%02X", static_cast<uint8_t>(byte)))) {
+      at += 3;
+    } else if (!rest.empty() && (rest[0] == byte || (rest[0] == '+' && byte == ' '))) {
+      ++at;
+    } else {
+      const bool is_cut_off = absl::StrContains(rest.substr(0, 4), "..");
+      return is_cut_off && std::cmp_greater_equal(matched, kRedactedBytesMin) ? at : 0;
+    }
+  }
+  return at;
 }
 
 // Returns the length of `form` at the start of `text`, whole or cut off, or 0 if it is not there.
@@ -112,6 +135,12 @@ Environment::Environment(const std::vector<std::string>& entries) {
 
 void Environment::Hide(const std::string& value, const std::string& placeholder) {
   for (const std::string& form : FormsOf(value)) placeholders_.emplace(form, placeholder);
+  for (const std::string& part : Base64PartsOf(value)) {
+    placeholders_.emplace(part, placeholder);
+    base64_parts_.insert(part);
+  }
+  if (value.size() >= kRedactedBytesMin && !std::ranges::all_of(value, absl::ascii_isalnum))
+    encodable_.emplace(value, placeholder);
   const std::string word(absl::StripAsciiWhitespace(value));
   if (!word.empty() && word.size() < kRedactedBytesMin) short_values_.emplace(word, placeholder);
 }
@@ -147,6 +176,7 @@ void Environment::HideLogged(const std::string& line) {
 std::string Environment::Redact(std::string text) const {
   RedactPasswordDigests(text);
   if (placeholders_.empty()) return text;
+  const bool may_be_encoded = text.find_first_of("%+") != std::string::npos;
   std::string redacted;
   for (absl::string_view rest = text; !rest.empty();) {
     std::pair<size_t, absl::string_view> longest;  // One value may start with another.
@@ -155,6 +185,17 @@ std::string Environment::Redact(std::string text) const {
          form != placeholders_.end() && form->first.starts_with(start); ++form) {
       const size_t length = MatchLength(rest, form->first);
       if (length > longest.first) longest = {length, form->second};
+    }
+    if (longest.first > 0 && base64_parts_.contains(std::string(rest.substr(0, longest.first)))) {
+      // The neighbouring digits have the value's first and last bytes.
+      while (!redacted.empty() && IsBase64Digit(redacted.back())) redacted.pop_back();
+      longest.first = Base64Length(rest);
+    }
+    for (const auto& [value, placeholder] : encodable_) {
+      if (!may_be_encoded) break;
+      if (rest[0] != value[0] && rest[0] != '%' && rest[0] != '+') continue;
+      const size_t length = EncodedLength(rest, value);
+      if (length > longest.first) longest = {length, placeholder};
     }
     if (redacted.ends_with("...")) {  // The start of a value may have been cut off.
       for (const auto& [form, placeholder] : placeholders_) {

@@ -4,6 +4,7 @@
 #define TRY_SEARCH_ENVIRONMENT_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,8 @@ class Environment {
   std::map<std::string, std::string> inherited_;                  // By placeholder.
   std::map<std::string, std::string, std::less<>> placeholders_;  // By form of a hidden value.
   std::map<std::string, std::string> short_values_;               // Their placeholders.
+  std::map<std::string, std::string> encodable_;  // The same for values that a URL may escape.
+  std::set<std::string> base64_parts_;            // The forms that lack the ends of their value.
 };
 
 }  // namespace try_

@@ -4,6 +4,8 @@
 
 #include <cstdlib>
 
+#include "absl/strings/escaping.h"
+
 namespace try_ {
 namespace {
 
@@ -47,6 +49,26 @@ TEST(TryEnvironmentTest, RedactsAValueInARowOfATable) {
   Environment environment({});
   environment.Hide("abc\"def[", "X");
   EXPECT_EQ(environment.Redact(R"(abc\\\"def[ abc\"def%5B 616263226465665b)"), "X X X");
+}
+
+TEST(TryEnvironmentTest, RedactsAValueWhicheverOfItsBytesAUrlEscapes) {
+  Environment environment({});
+  environment.Hide("@r8 uN3/fYq+6Hd!x", "X");
+  for (const std::string form : {"%40r8%20uN3%2FfYq%2B6Hd%21x", "%40r8%20uN3/fYq%2B6Hd%21x",
+                                 "%40r8+uN3%2ffYq%2b6Hd!x", "@r8%20uN3/fYq+6Hd!x"})
+    EXPECT_EQ(environment.Redact("db://app:" + form + "@db"), "db://app:X@db") << form;
+  EXPECT_EQ(environment.Redact("%40r8%20uN3/fYq%2..."), "X%2...");
+  EXPECT_EQ(environment.Redact("%40r8%20uN3/other"), "%40r8%20uN3/other");
+}
+
+TEST(TryEnvironmentTest, RedactsAllDigitsOfABase64TextThatContainsAValue) {
+  Environment environment({});
+  environment.Hide("hP4yDk9sWa2xLe7U", "X");
+  for (const std::string user : {"deploy:", "operate:"}) {
+    const std::string header = "Basic " + absl::Base64Escape(user + "hP4yDk9sWa2xLe7U") + ", a";
+    EXPECT_EQ(environment.Redact(header), "Basic X, a") << user;
+  }
+  EXPECT_EQ(environment.Redact("Basic ZGVwbG95OmhQ"), "Basic ZGVwbG95OmhQ");
 }
 
 TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
