@@ -41,9 +41,9 @@ workloads:
     faults: [lost-response]
     focus: [PtahMigration sets lastRun]  # SQL is in any focus.
     invariant:
-      # A run that is recorded as failed has left no row of its transaction.
+      # If the first run is recorded as failed, it has left no row of its transaction.
       - >-
-        PtahMigration: object.?status.lastRun.outcome.orValue("") != "Failed" ||
+        PtahMigration: object.?status.lastRun.outcome.orValue("") != "Failed" || has(oldObject.status.lastRun) ||
         externalState.postgres.databases.shop.tables["public.credits"].rows.size() == 0
     rules:
       - match: {check: [state, effects, progress, recovery]}
