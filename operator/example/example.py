@@ -73,6 +73,15 @@ def write_webhooks(file):
     return file
 
 
+def write_resources(file):
+    """Lengthens the Apply's window, whose first third must outlast a restart and an election."""
+    documents = list(yaml.safe_load_all((HERE / "resources.yaml").read_text()))
+    for document in documents:
+        document["spec"]["execution"]["activeDeadlineSeconds"] = 210
+    file.write_text(yaml.safe_dump_all(documents))
+    return file
+
+
 def campaign(manager, runner, state):
     """Returns the contents of a project file. Writes files to directory `state`."""
     return {
@@ -80,7 +89,7 @@ def campaign(manager, runner, state):
         "processes": [{"command": manager_command(manager)}],
         "crds": [str(CONFIG / "crd/crds.yaml")],
         "apply": [str(CONFIG / "rbac/rbac.yaml"), str(write_webhooks(state / "webhooks.yaml")),
-                  str(HERE / "namespace.yaml"), str(HERE / "resources.yaml")],
+                  str(HERE / "namespace.yaml"), str(write_resources(state / "resources.yaml"))],
         "steps": [{"apply": str(HERE / "approvals.yaml")}],
         **database_commands(runner, state),
         **yaml.safe_load((HERE / "checks.yaml").read_text()),

@@ -46,23 +46,20 @@ def gates_recovery(title):
 
 
 def derived_recovery(cell):
-    return {"waits": "waits" in cell, "gives up": bool(re.search("never creates Job .*apply", cell))}
+    """Any other ending, or a Job that only one of the two runs creates, gives the Apply up."""
+    return {"waits": "waits" in cell, "gives up": bool(re.search("It ends|creates Job", cell))}
 
 
 def project_of(kind, manager, runner, directory):
     """The gate's table is about one resource."""
     settings = example.campaign(manager, runner, directory)
-    for name in ("resources.yaml", "approvals.yaml"):
-        objects = yaml.safe_load_all((example.HERE / name).read_text())
-        (directory / name).write_text(
+    for file in (directory / "resources.yaml", example.HERE / "approvals.yaml"):
+        objects = yaml.safe_load_all(file.read_text())
+        (directory / file.name).write_text(
             yaml.safe_dump_all(one for one in objects if one["kind"].startswith(kind)))
-    settings["apply"][-1] = str(directory / "resources.yaml")
     settings |= {
-        "steps": [{"apply": str(directory / "approvals.yaml")}], "faults": ["crash"],
-        "expect": [f'{kind}: object.status.phase == "InSync"'],
-        "rules": [{"match": {"check": ["state", "effects", "late"],
-                             "fault": [{"kind": ["crash"], "write": f"{kind} sets dispatchStarted"}]},
-                   "action": "ignore", "reason": "The outcome is unknown."}],
+        "steps": [{"apply": "approvals.yaml"}], "faults": ["crash"],
+        "expect": ['external.contains("ledger.changes VALUES")'],
         "focus": sorted({one for name, row in example.ROWS.items() if name != "retirement"
                          for one in row})}
     del settings["build"]
@@ -76,7 +73,8 @@ def test_both_tables_have_the_same_order_and_recoveries(sandbox, directory, try_
     run = subprocess.run([try_program, "try", "--max-runs=1", "--table=t.md", "--json=r.json"],
                          cwd=directory, text=True, check=False, capture_output=True)
     table = (directory / "t.md").read_text()
-    assert run.returncode == 0, run.stdout + table
+    print(table)
+    assert run.returncode == 0, run.stdout
     section, = json.loads((directory / "r.json").read_text())["table"]["sections"]
     writes = [(name, row["if_stopped"]) for row in section["rows"]
               for name in row["write"].splitlines()]
@@ -84,5 +82,5 @@ def test_both_tables_have_the_same_order_and_recoveries(sandbox, directory, try_
     later = iter(writes[next(at for at, (name, _) in enumerate(writes) if "After step" in name):])
     for title, pattern in WRITES[kind].items():
         cell = next((cell for name, cell in later if re.search(pattern, name)), None)
-        assert cell and "not tried" not in cell, f"{title}\n{table}"
-        assert derived_recovery(cell) == gates_recovery(title), f"{title}\n{table}"
+        assert cell and "not tried" not in cell, title
+        assert derived_recovery(cell) == gates_recovery(title), title

@@ -1,12 +1,13 @@
 """Runs the tests of a Go package."""
 
 import json
+import re
 import subprocess
 
 from support import TREE
 
 MODULE = TREE / "try/sandbox"
-OTHER_TIER = "belongs to the full tier"  # See try/sandbox/internal/tier.
+OTHER_TIER = re.compile("belongs to the (full|nightly) tier")  # See try/sandbox/internal/tier.
 OUTCOMES = {"pass": "passed", "fail": "failed", "skip": "skipped"}
 
 
@@ -21,7 +22,7 @@ def read_events(events):
         written[name] = written.get(name, "") + event.get("Output", "")
         if name and event["Action"] == "run":
             outcomes[name] = "failed"
-        elif name and event["Action"] == "skip" and OTHER_TIER in written[name]:
+        elif name and event["Action"] == "skip" and OTHER_TIER.search(written[name]):
             del outcomes[name]
         elif name and event["Action"] in OUTCOMES:
             outcomes[name] = OUTCOMES[event["Action"]]

@@ -36,14 +36,13 @@ each_case = each_of(table.CASES)
 # The full tier has a controller for most kinds of fault and most requirements, in both forms.
 # The nightly tests have all.
 SAMPLE = set("""
-    abandons-claim annotation-dropped calls-lost-pod claim-names-pod conflict-dropped counts-twice
-    crash-loop deadline-is-final deposed-leader error-is-absence extends-expiry failure-unseen
-    fine-counter fine-order fine-time folder-twice gone-is-done ignores-edit ignores-tombstone
-    job-twice lease-abandoned leaves-child logs-and-forgets marks-late missing-verb not-imitated
-    overwrites-lists own-write-cache password-emptied postpones-rotation racks-at-once read-error
-    ready-but-failed real-time renames-migration response-fails retries-run-out rollback-ignored
-    rolls-deployment rolls-past-unready secret-goes-first standby-works stays-read-only
-    targets-dropped update-forgets-field upgrade-renames volume-recreated wipes-claims
+    abandons-claim annotation-dropped claim-names-pod conflict-dropped counts-twice crash-loop
+    deadline-is-final deposed-leader error-is-absence extends-expiry failure-unseen fine-order
+    fine-time folder-twice gone-is-done ignores-edit ignores-tombstone job-twice lease-abandoned
+    leaves-child logs-and-forgets marks-late missing-verb not-imitated overwrites-lists
+    own-write-cache password-emptied postpones-rotation read-error ready-but-failed
+    renames-migration response-fails retries-run-out rolls-past-unready secret-goes-first
+    standby-works stays-read-only targets-dropped upgrade-renames volume-recreated wipes-claims
     wrong-lifetime
 """.split())
 

@@ -161,6 +161,7 @@ def test_every_step_has_a_panel(page, campaign):
         page.switch_to.active_element.send_keys(browser.ARROW_DOWN)
 
 
+@pytest.mark.nightly(stage="try")
 def test_the_matrix_marks_only_the_failing_faults(page, campaign):
     assert browser.matrix_cell(page, CREATE, "lost-request").text == "✓ 1"
     cell = browser.matrix_cell(page, CREATE, "crash")

@@ -77,6 +77,7 @@ def test_the_tutorial_fixes_a_bug_in_a_new_kubebuilder_project(stopgap, director
     stopgap.report(1, "replay stopgap-regressions")
 
 
+@pytest.mark.nightly(stage="try")
 def test_a_finding_reads_as_in_the_guide(stopgap):
     guides.follow("docs/try/findings.md", stopgap, [1, 1, 0])
 

@@ -130,6 +130,7 @@ def test_the_example_loses_its_keys_and_the_fixed_one_does_not(project):
     project.stopgap(0, "replay", schedule, "--trust", **NOBODY)
 
 
+@pytest.mark.nightly(stage="pods")
 def test_the_fixed_example_fails_over_from_a_lost_node(project):
     project.prepare_redis()
     project.edit("redis-fixed.yaml", r"  - patch: .*\n", "")
@@ -137,6 +138,7 @@ def test_the_fixed_example_fails_over_from_a_lost_node(project):
     assert "lost-node (1)" in output
 
 
+@pytest.mark.nightly(stage="pods")
 def test_a_poll_is_a_crash_point(project):
     project.prepare_redis()
     project.stopgap(0, "try", project.mover(), *ONLY_COMMANDS)
@@ -220,6 +222,7 @@ def test_check_lists_the_images_and_needs_verify_to_pass(project):
     assert "`verify` fails before the first step: empty" in output
 
 
+@pytest.mark.nightly(stage="pods")
 def test_a_crash_loop_after_a_fault_has_its_output_in_the_replay(project):
     project.stopgap(0, "try", project.with_pod(LOCK % "true", faults=["killed-container"]))
     output = project.stopgap(
@@ -272,6 +275,7 @@ def test_a_container_inherits_no_descriptor(project):
         project.stopgap(0, "check", config, pass_fds=[99])
 
 
+@pytest.mark.nightly(stage="pods")
 def test_no_container_survives_sigkill(project):
     mark = f"{os.getpid()}000"
     config = project.leader(verify={"image": "shell", "command": f"while :; do :; done # {mark}"})

@@ -982,6 +982,7 @@ class TestConfirm:
 
 
 class TestKustomize:
+    @pytest.mark.nightly(stage="try")
     def test_from_a_repository_to_a_passing_gate(self, real):
         real.init(KUBEBUILDER, "--", CONTROLLERS)
         output = real.stopgap(1, "try", "--max-runs=30", "--accept=See issue 123.", "--verbose")

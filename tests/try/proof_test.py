@@ -118,6 +118,7 @@ class TestCauses:
         for bug in project.bugs(3):
             assert len({"reads of" in faults for faults in bug["seen_in"]}) == 1, bug["id"]
 
+    @pytest.mark.nightly(stage="try")
     def test_a_cause_is_the_same_in_two_namespaces(self, project):
         other = project.write("other.yaml", (CASES / APP).read_text().replace("shop", "other"))
         project.use("backup", apply=[], workloads={

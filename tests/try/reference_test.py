@@ -130,6 +130,7 @@ class TestCheck:
             assert re.search(r"verdict: ready for \d+ runs", check.stdout.read())
         assert check.returncode == 0
 
+    @pytest.mark.nightly(stage="try")
     def test_an_unready_resource_leads_to_the_object_that_is_stuck(self, project, chromium):
         container = "{name: a, image: b, envFrom: [secretRef: {name: login}]}"
         for key, cause in (
@@ -276,6 +277,7 @@ class TestRecord:
         project.configure(CONTROLLERS, "early-release", "--with-bug", expect=HAS_SCRIPT,
                           apply=[str(EXAMPLES / "scripts.yaml")])
 
+    @pytest.mark.nightly(stage="try")
     def test_a_script_becomes_a_workload_that_finds_a_bug(self, project):
         project.write("stopgap.yaml", project.read() + yaml.dump({"rules": [{
             "match": {"check": ["edits"]}, "action": "ignore", "reason": "A Task runs once."}]}))

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from support import TREE, go
+from support import TREE, go, selection
 
 pytestmark = [pytest.mark.quick, pytest.mark.installs("sandbox")]
 
@@ -19,8 +19,10 @@ def packages():
 
 
 @pytest.mark.parametrize("package", list(packages()))
-def test_go_package(sandbox, go_test, package):
+def test_go_package(sandbox, go_test, package, request, monkeypatch):
     """Each Go test has its own tier. tools/test passes the flags that select among them."""
+    if not request.node.stash.get(selection.GO_FLAGS, []):
+        monkeypatch.setenv("STOPGAP_TIER", "full")
     go_test()
 
 

@@ -19,7 +19,7 @@ import (
 
 const (
 	// period is the time between two looks at the load.
-	period = 250 * time.Millisecond
+	period = 500 * time.Millisecond
 	// usedMin is the share of a CPU below which the processes wait for input, and stay where they are.
 	usedMin = 0.05
 	// gainMin is the share of a CPU that a move must gain.

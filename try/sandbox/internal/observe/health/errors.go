@@ -96,6 +96,9 @@ func (e *Errors) Logged(line string) bool {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if len(e.panics) == 0 && recoveredPanic.MatchString(line) { // an earlier line would have its stack
+		e.panics[patternOf(line)] = clip(line)
+	}
 	switch {
 	case panicLine.MatchString(line):
 		e.panics[patternOf(line)] = clip(line)

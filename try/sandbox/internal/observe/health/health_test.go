@@ -49,6 +49,7 @@ func play(script string) *protocol.Observations {
 	}
 	events := map[string]func(){
 		"tick":        func() { e.Advance(time.Nanosecond) },
+		"recovered":   log("reconcile failed: panic: at %d [recovered]"),
 		"panic":       log("\x1b[31mpanic: at %d"),
 		"error":       log("ERROR %d"),
 		"conflict":    log("ERROR %d conflict"),
@@ -78,6 +79,8 @@ func play(script string) *protocol.Observations {
 func TestErrorsAreRecordedUntilTheyAreResolved(t *testing.T) {
 	const things = `resource: "things" group_version: "a.dev/v1"`
 	for script, want := range map[string]string{
+		"recovered":            `panics: "reconcile failed: panic: at 0 [recovered]"`,
+		"panic recovered":      `panics: "panic: at 0"`,
 		"panic tick panic own": `panics: "panic: at 1"`,
 
 		"no-watch own failed": `failed_watch: "0 if kind is a CRD, it should be installed"`,

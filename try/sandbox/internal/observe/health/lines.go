@@ -27,6 +27,7 @@ var (
 	conflictMessage    = regexp.MustCompile(`(?i)has been modified|conflict`)
 	existenceMessage   = regexp.MustCompile(`(?i)already ?exists|not ?found`)
 	failedWatchMessage = regexp.MustCompile(`if kind is a CRD, it should be installed`) // of controller-runtime
+	recoveredPanic     = regexp.MustCompile(`\bpanic: .* \[recovered\]`)                // its error for a pass that has panicked
 	rbacMessage        = regexp.MustCompile(`cannot \w+ resource`)
 )
 
