@@ -55,7 +55,7 @@ rules:
       check: [state, omitted, kept, late, recovery]
       fault:
         - {kind: [crash, lost-response], write: PtahMigration sets dispatchStarted}
-        - {kind: [lost-response], write: Job ptah-m-apply-* is created}
+        - {kind: [lost-request, lost-response], write: Job ptah-m-apply-* is created}
       state:
         - >-
           PtahMigration: has(object.status.unresolvedRun) &&
@@ -66,13 +66,16 @@ rules:
       check: [state, omitted, kept, late, recovery]
       fault:
         - {kind: [crash, lost-response], write: PtahSchema sets dispatchStarted}
-        - {kind: [lost-response], write: Job ptah-apply-* is created}
+        - {kind: [lost-request, lost-response], write: Job ptah-apply-* is created}
       state:
         - >-
           PtahSchema: object.status.phase == "AwaitingApproval" && objects.exists(o, o.kind == "PtahSchemaApproval") &&
           !("public.customers" in externalState.postgres.databases.crm.tables)
     action: ignore
     reason: So may a schema's. Its proof then finds no change, and it asks for a new approval.
+  - match: {check: [repeated], object: [Job *-history-*]}
+    action: ignore
+    reason: A History Job only reads, and a restart may repeat it.
   - match:
       check: [state]
       fault: [{kind: [early-step]}]
