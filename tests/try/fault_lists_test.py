@@ -60,6 +60,20 @@ def test_a_walk_finds_what_needs_two_faults_and_is_shrunk(stopgap, try_program, 
     assert run(try_program, *replay).returncode == 0
 
 
+@pytest.mark.parametrize("form", ["creates-first", "marks-first"])
+def test_a_walk_deletes_a_job_that_a_crashed_controller_has_not_recorded(stopgap, form):
+    settings = table.campaign(
+        "dispatches", table.only("crash", "lost-job"),
+        table.rule(check=["state", "effects", "recovery"]),
+        {"env": [f"FORM={form}"], "invariant": ['created.filter(o, o.kind == "Job").size() <= 1']})
+    code, _, result = stopgap("try", settings, "--swarm=6")
+    assert code == (form == "creates-first")
+    for bug in result["causes"]:
+        assert bug["injected_faults"] == [
+            'the controller crashes after "create Job shop/run"',
+            "the newest Job is deleted before the controller restarts"]
+
+
 @pytest.mark.nightly(stage="try")
 def test_the_seed_selects_the_walks_and_shards_divide_them(
         stopgap, stopgap_program, try_program, tmp_path, monkeypatch):
