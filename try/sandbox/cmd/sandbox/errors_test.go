@@ -9,6 +9,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 // hello sends one request, which shows that the process has started.
@@ -61,6 +62,7 @@ func TestTempDirIsResetForEachRun(t *testing.T) {
 }
 
 func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
+	tier.Nightly(t)
 	c := launch(t, withoutNamespaces...)
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
@@ -143,6 +145,7 @@ func TestEachRunRecordsTheFirstRejectionOfABuiltInController(t *testing.T) {
 }
 
 func TestExitCodeShowsAFatalSignal(t *testing.T) {
+	tier.Nightly(t)
 	for signal, want := range map[string]int{"KILL": 137, "TERM": 0} { // SIGTERM is an orderly shutdown
 		c := launch(t, withoutNamespaces...)
 		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{

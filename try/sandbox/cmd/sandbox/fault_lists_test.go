@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 func TestEachFaultOfAListHasItsOwnResult(t *testing.T) {
@@ -144,6 +145,7 @@ func furtherFault(random *rand.Rand, s *transcript) string {
 }
 
 func TestARandomListOfFaultsExtendsTheRunOfItsPrefix(t *testing.T) {
+	tier.Nightly(t)
 	c := given(t)
 	const walks, length = 3, 6
 	first, begun := c.run(t, nil, "curious"), 0

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 func (c *client) close() {
@@ -23,6 +24,7 @@ func (c *client) close() {
 }
 
 func TestEnvironmentAndHomeArePrivate(t *testing.T) {
+	tier.Nightly(t)
 	home, err := os.MkdirTemp("/tmp", "home") // short enough for a socket
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 // leading retries a write every ten seconds as the leader. Its argument is its reaction to losing
@@ -47,6 +48,7 @@ func leading(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 }
 
 func TestEachReplicaHasItsOwnHostName(t *testing.T) {
+	tier.Nightly(t)
 	c := launchAlone(t)
 	bundle := write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)
 	c.open(t, &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 const (
@@ -210,6 +211,7 @@ func TestAStubKeepsItsMemoryInACrash(t *testing.T) {
 }
 
 func TestPostgreSQLAndPersistentFilesSurviveACrashInRealTime(t *testing.T) {
+	tier.Nightly(t)
 	if _, err := exec.LookPath("psql"); err != nil {
 		t.Skip(err)
 	}

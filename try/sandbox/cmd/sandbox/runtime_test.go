@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 // statefulOperator takes the image of the controller's container.
@@ -93,6 +94,7 @@ func TestTheFirstProcessLeadsToNoFileOfTheHost(t *testing.T) {
 }
 
 func TestKernelSettingsAreReadOnly(t *testing.T) {
+	tier.Nightly(t)
 	const script = `for name in vm/max_map_count net/ipv4/ip_forward; do
 		test -w /proc/sys/$name && echo writable $name || echo read-only $name
 	done; sleep infinity`

@@ -687,6 +687,7 @@ var withoutNamespaces = []string{
 }
 
 func TestCleansUpOnEveryExit(t *testing.T) {
+	tier.Nightly(t)
 	kill := func(c *client) { c.process.Process.Signal(syscall.SIGKILL) }
 	closeInput := func(c *client) { c.input.Close() } // as when the client is killed
 	for name, test := range map[string]struct {
