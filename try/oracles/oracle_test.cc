@@ -433,6 +433,7 @@ TEST_F(OracleTest, ThePodOfAnAcceptedJobNeedsNoFurtherRuns) {
         "rules: [{match: {object: [" + kind + "]}, action: ignore, reason: r}]";
     const config::Campaign campaign = config::ParseFile(rule, "").value().campaign;
     Learn(Only(Make("App")), {.rules = {campaign.rules().begin(), campaign.rules().end()}});
+    oracle_->set_failovers({{.faults = {kEvictedPod.At(WhileIdle(0))}}});
     State state = OwnerWithPod("Job", "1");
     state.push_back(Make("App"));
     const RunRecord& run = RunOf(Script{{state}});
