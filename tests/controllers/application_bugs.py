@@ -55,7 +55,9 @@ def add_members(host):
 
         def send(line):
             connection.send(line + "\n")
-            return wire.from_json(connection.input.readline())
+            if not (response := connection.input.readline()):
+                raise ConnectionError
+            return wire.from_json(response)
 
         members = send("LIST")
         for member in ("a", "b"):

@@ -3,11 +3,11 @@
 import os
 import time
 
-from application_bugs import web
-from common import (CLAIM, FIXED, case, encoded, is_ready, job_spec, keep_pod, memory, owned_by,
-                    pod_spec)
+from application_bugs import add_members, web
+from common import (CLAIM, CLOUD, FIXED, case, encoded, is_ready, job_spec, keep_pod, memory,
+                    owned_by, pod_spec)
 from failure_bugs import report
-from kube import Retry, apply, create, ensure, get, patch, set_status, uid_of
+from kube import Retry, apply, call, create, ensure, get, patch, set_status, uid_of
 
 
 def stamp(seconds):
@@ -71,6 +71,34 @@ def error_is_absence(app):
     if not folders:
         web("POST", "/folders", {"title": "sales"})
     report(app, True)
+
+
+@case()
+def lost_lookup(app):
+    """Takes a lookup whose connection has ended for a cloud that has no network."""
+    try:
+        networks = call("GET", "/", server=CLOUD)
+    except ConnectionError:
+        if FIXED:
+            raise
+        networks = {}
+    if not networks:
+        call("POST", "/main", server=CLOUD)
+    report(app, True)
+
+
+@case("Pod")
+def drops_command(app):
+    """Drops the error of a command to its application, and records that the work is done."""
+    pod = keep_pod("db-0", owned_by(app), spec=pod_spec())
+    if app["status"].get("phase") == "Ready" or not is_ready(pod):
+        return
+    try:
+        add_members(pod["status"]["podIP"])
+    except ConnectionError:
+        if FIXED:
+            raise
+    set_status(app, phase="Ready")
 
 
 def each_tick(app, back_up):

@@ -138,6 +138,17 @@ def test_the_fixed_example_fails_over_from_a_lost_node(project):
     assert "lost-node (1)" in output
 
 
+@pytest.mark.parametrize(("flags", "receiver"), [
+    (["--direct"], "Pod"), pytest.param([], "Service", marks=pytest.mark.nightly(stage="pods"))])
+def test_a_command_to_a_container_is_lost(project, flags, receiver):
+    project.prepare_redis()
+    only_calls = "--faults=rejected-write"
+    project.stopgap(0, "try", project.mover(*flags), only_calls)
+    output = project.stopgap(1, "try", project.mover("--ignores-errors", *flags), only_calls)
+    assert f'the call "send SET outbox to {receiver} default/db" fails' in output
+    assert "reproduced exactly" in project.stopgap(1, "replay", "schedules/latest/1.schedule")
+
+
 @pytest.mark.nightly(stage="pods")
 def test_a_poll_is_a_crash_point(project):
     project.prepare_redis()

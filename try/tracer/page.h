@@ -53,12 +53,18 @@ class Page {
   // CLOCK_REALTIME_COARSE before the tracer started. The client may create files from then on.
   Nanos RealStart() const { return __atomic_load_n(&real_start_, __ATOMIC_SEQ_CST); }
 
+  // The sender whose unread input is lost, as its IPv4 address << 16 | its port; 0 if there is
+  // none.
+  uint64_t LostSender() const { return __atomic_load_n(&lost_sender_, __ATOMIC_SEQ_CST); }
+  void ClearLostSender() { __atomic_store_n(&lost_sender_, 0, __ATOMIC_SEQ_CST); }
+
  private:
   Nanos monotonic_ = 0;
   // Written by the client.
   Nanos wall_offset_ = 0;
   uint64_t uuid_[2] = {};
   Nanos real_start_ = 0;
+  uint64_t lost_sender_ = 0;
 };
 
 }  // namespace try_::tracer

@@ -13,6 +13,7 @@
 #include <fstream>
 #include <vector>
 
+#include "try/tracer/lost_input.h"
 #include "try/tracer/spin.h"
 
 namespace try_::tracer {
@@ -256,6 +257,7 @@ void Scheduler::Run(Thread& thread) {
 bool Scheduler::Resume(Thread& thread) {
   const State state = std::exchange(thread.state, State::kRunnable);
   if (state == State::kRunnable || !thread.call) return true;
+  DropLostInput(*thread.call, processes_[thread.process].handle, page_);
   Wait& wait = *thread.wait;
   const bool may_have_signal =
       state == State::kSignalled || (wait.needs_kernel && MayHaveSignalEvent(thread));
@@ -347,6 +349,7 @@ bool Scheduler::Enter(Thread& thread) {
   if (!result) result = timers_.Emulate(call);
   if (!result) result = EmulateFutex(thread);
   Process& process = processes_[thread.process];
+  DropLostInput(call, process.handle, page_);
   if (!result && process.identity) result = process.identity->Emulate(call);
   if (!result && IsMonitorSleep(thread)) {
     result = 0;

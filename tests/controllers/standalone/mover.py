@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Runs a Redis Pod, and moves its key `inbox` to `outbox`. It polls every 5 s.
 
-With --with-bug, the poll itself removes the key, which a crash just after it then loses.
+With --with-bug, the poll itself removes the key, which a crash just after it then loses. With
+--ignores-errors, it takes the end of a connection for an empty response. With --direct, it calls
+the Pod instead of the Service.
 """
 
 import json
@@ -24,11 +26,20 @@ def ensure(resource, spec):
     urllib.request.urlopen(request).close()
 
 
+def host():
+    if "--direct" not in sys.argv:
+        return "db"
+    with urllib.request.urlopen(API + "pods/db") as response:
+        return json.load(response)["status"].get("podIP", "127.0.0.1")
+
+
 def send(command):
     """Returns the string in the response, or None if it has none."""
-    with socket.create_connection(("db", 6379)) as connection:
+    with socket.create_connection((host(), 6379)) as connection:
         connection.sendall(command.encode() + b"\r\n")
         words = connection.recv(100).decode().split()
+    if not words and "--ignores-errors" not in sys.argv:
+        raise ConnectionError
     return words[1] if len(words) == 2 else None
 
 

@@ -1,4 +1,5 @@
-// A write and its retries are rejected for some time. Or an SQL statement that writes fails.
+// A write and its retries are rejected for some time. Or an SQL statement that writes fails, or
+// a command in another protocol.
 
 #include <array>
 #include <string>

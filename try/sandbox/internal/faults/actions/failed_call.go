@@ -2,8 +2,9 @@ package actions
 
 import "stopgap.dev/sandbox/internal/faults/proxy"
 
-// failedCall is failed-read or rejected-write with Fault.call. An HTTP call gets Fault.code, and an SQL statement is
-// canceled. In each workload step, that happens once in each of the first three external states that the call meets.
+// failedCall is failed-read or rejected-write with Fault.call. An HTTP call gets Fault.code, an SQL statement is
+// canceled, and any other command is lost with its connection. In each workload step, that happens once in each of the
+// first three external states that the call meets.
 type failedCall struct{ processFault }
 
 func (a *failedCall) inject(*proxy.Write) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
+	"time"
 
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
@@ -16,10 +18,21 @@ type callFailure struct {
 	code     int32
 	failed   map[string]bool // by the external state, in this workload step
 	onEffect func()
+
+	lastState string    // of the latest failure
+	lastTime  time.Time // likewise
+	repeats   int       // the failures of a command's repetitions since then
 }
 
+// Client libraries repeat a command whose connection has ended, such as go-redis three times. Those attempts
+// fail too, or the controller would see no error.
+const (
+	maxFailedRepeats = 4
+	repeatPeriod     = 2 * time.Second
+)
+
 // FailCalls makes a call fail once in each external state, because a lookup that would have found nothing does not
-// expose a controller that takes an error for absence. code is an HTTP status, or 0 for SQL.
+// expose a controller that takes an error for absence. code is an HTTP status, or 0 for other calls.
 func (s *Session) FailCalls(call string, code int32, onEffect func()) {
 	s.callFailures = append(s.callFailures, &callFailure{call: call, code: code, failed: map[string]bool{}, onEffect: onEffect})
 }
@@ -32,6 +45,7 @@ func (s *Session) failureOf(call *protocol.Call, state string) *callFailure {
 	for _, f := range s.callFailures {
 		if f.call == call.Text && !f.failed[state] && len(f.failed) < maxFailedReads {
 			f.failed[state] = true
+			f.lastState, f.lastTime, f.repeats = state, s.World.Now(), 0
 			f.onEffect()
 			s.Note("a failure of " + call.Text)
 			return f
@@ -56,6 +70,26 @@ func (s *Session) Reading(x *lockstep.Exchange, to application.Target, state str
 // FailsStatement notes the controller's SQL statement, which has no values, and reports whether a fault fails it.
 func (s *Session) FailsStatement(statement string, isWrite bool, state string) bool {
 	return s.failureOf(&protocol.Call{Text: "SQL " + statement, IsWrite: isWrite}, state) != nil
+}
+
+// LosesCommand notes a message of the controller in a protocol that the sandbox does not speak, and reports whether
+// a fault loses it. label is a podnet.Command's, and to names the receiver.
+func (s *Session) LosesCommand(label, to, state string) bool {
+	if label == "" {
+		return false
+	}
+	isRead := strings.HasPrefix(label, "GET ") || strings.HasPrefix(label, "HEAD ")
+	call := &protocol.Call{Text: fmt.Sprint("send ", label, " to ", PathPattern(to)), IsWrite: !isRead}
+	state = to + " " + state
+	for _, f := range s.callFailures {
+		isRepeat := f.call == call.Text && f.lastState == state && s.World.Now().Sub(f.lastTime) < repeatPeriod
+		if isRepeat && f.repeats < maxFailedRepeats {
+			f.repeats++
+			s.Note("a failure of " + call.Text)
+			return true
+		}
+	}
+	return s.failureOf(call, state) != nil
 }
 
 // Calls returns the value of Ended.calls.

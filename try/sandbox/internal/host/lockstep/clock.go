@@ -27,6 +27,7 @@ type page struct {
 	monotonic, wallOffset atomic.Int64
 	uuid                  [2]atomic.Uint64
 	realStart             atomic.Int64
+	lostSender            atomic.Uint64
 }
 
 // Clock is a virtual clock or the real one. Virtual time stands still except in World.Advance. To

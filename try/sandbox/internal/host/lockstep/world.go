@@ -124,6 +124,7 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	var m machine
 	if w.Virtual() {
 		w.page.monotonic.Store(int64(uptime))
+		w.page.lostSender.Store(0)
 		w.Set(now)
 		if m, err = startTracer(w.Clock, w.isolated); err != nil {
 			return fmt.Errorf("starting %s: %w", w.program, err)

@@ -26,7 +26,7 @@ type Handler interface {
 	// Call serves an HTTP request; see lockstep.ServeHTTP.
 	Call(x *lockstep.Exchange, stub Stub) *lockstep.Response
 	// Relay copies the bytes of another protocol in both directions, until the server is done.
-	Relay(client, server *lockstep.Conn)
+	Relay(client, server *lockstep.Conn, to Target)
 	// Responded receives the HTTP status of each response of the stub.
 	Responded(x *lockstep.Exchange, code int)
 	// Failed receives the reason why the stub did not respond.
@@ -57,7 +57,7 @@ func (r *Router) serveStub(client *lockstep.Conn, key listenerKey) {
 	} else if client.Ended() && len(client.Buffered()) == 0 {
 		return
 	} else if server, err := stub.dial(); err == nil {
-		r.Handler.Relay(client, server)
+		r.Handler.Relay(client, server, key.Target)
 	} else {
 		r.Handler.Failed(err)
 	}
@@ -128,6 +128,6 @@ func (s Stub) Stream(x *lockstep.Exchange) *lockstep.Response {
 	response.Body = nil
 	response.Write(x.Stream)
 	io.CopyN(x.Stream, reader, int64(reader.Buffered()))
-	s.router.Handler.Relay(x.Conn, server)
+	s.router.Handler.Relay(x.Conn, server, s.Target)
 	return nil
 }

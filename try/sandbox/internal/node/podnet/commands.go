@@ -60,7 +60,8 @@ func openCapture(link int) (socket int, err error) {
 
 // Command is a message from one of the controller's namespaces to a Pod or a Service.
 type Command struct {
-	To netip.Addr
+	From netip.AddrPort
+	To   netip.Addr
 	// Label is alike for messages that do the same: "CLUSTER MEET", "GET /status", "52 encrypted bytes".
 	Label string
 	// Shape tells apart the texts with one label. It has the words at the start of the message, except
@@ -78,7 +79,8 @@ func (n *Node) Commands() (all []Command) {
 			length := int(binary.BigEndian.Uint16(packet[2:])) - headers
 			start := packet[min(headers, size):size]
 			if label := labelOf(start, length); from == h.address && label != "" {
-				all = append(all, Command{To: to, Label: label, Shape: shapeOf(start)})
+				port := binary.BigEndian.Uint16(packet[ipv4.HeaderLen:])
+				all = append(all, Command{From: netip.AddrPortFrom(from, port), To: to, Label: label, Shape: shapeOf(start)})
 			}
 		}
 	}
@@ -129,6 +131,11 @@ const (
 	firstRecordType = 20
 	applicationData = 23
 )
+
+// LabelOf returns Command.Label for a whole message.
+func LabelOf(message []byte) string {
+	return labelOf(message[:min(len(message), capturedBytes)], len(message))
+}
 
 // labelOf returns Command.Label, given the start of a message and its whole length. It returns "" for a
 // part of a TLS handshake.

@@ -4,6 +4,7 @@ import (
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
+	"stopgap.dev/sandbox/internal/node/podnet"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -48,11 +49,17 @@ func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Re
 	return stub.Stream(x)
 }
 
-func (a *appStub) Relay(client, server *lockstep.Conn) {
-	a.world.Relay(client, server, func() {
-		if r := a.stubs.runOf(client); r != nil && a.stubs.haveFilesChanged() {
-			r.RecordExternal()
-		}
+func (a *appStub) Relay(client, server *lockstep.Conn, to application.Target) {
+	a.world.Relay(client, server, &lockstep.RelayHooks{
+		AtBoundary: func() {
+			if r := a.stubs.runOf(client); r != nil && a.stubs.haveFilesChanged() {
+				r.RecordExternal()
+			}
+		},
+		Loses: func(request []byte) bool {
+			r := a.stubs.runOf(client)
+			return r != nil && r.session.LosesCommand(podnet.LabelOf(request), to.String(), r.config.State.External)
+		},
 	})
 }
 

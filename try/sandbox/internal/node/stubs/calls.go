@@ -87,7 +87,7 @@ func (r *Run) Describe(all *protocol.Observations, run Context) {
 	note(d.setting == postgresTitle, "real PostgreSQL; not compared: times, sequence numbers, extensions' tables, large objects, some catalog fields")
 	isSQL := d.traffic.HasHadClient() || d.setting == postgresTitle
 	note(d.command != "" && isSQL, "`at-most-once` sees no SQL")
-	note(d.command != "" && !isSQL, "only crashes interrupt calls to the dependency; none is rejected or lost, and `at-most-once` sees none")
+	note(d.command != "" && !isSQL, "`at-most-once` sees no call to the dependency")
 	note(d.command != "" && !s.watchesCommits, "no crash is placed between two calls to the dependency")
 	note(r.calls.hasFixedWrite, "a write with a fixed answer stores nothing, so only `at-most-once` finds its repetition")
 	note(d.command != "" && d.dumpCommand == "", "the state of the dependency is not compared, because there is no `dependency-dump`")

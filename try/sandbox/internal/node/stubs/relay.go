@@ -2,11 +2,13 @@ package stubs
 
 import (
 	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/podnet"
 	"stopgap.dev/sandbox/internal/node/postgres"
 )
 
 // RelayDependency copies bytes in both directions until server ends, and closes it. Call it in the task of client.
-// It records each change before the controller or a Pod gets the response, and ends early if a fault loses that.
+// It records each change before the controller or a Pod gets the response, and ends early if a fault loses that
+// or a request.
 func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 	defer server.Close()
 	connection := s.dependency.traffic.NewConnection()
@@ -19,6 +21,10 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 		if !server.Readable() {
 			request := client.Take()
 			if r != nil {
+				isCommand := len(request) > 0 && connection.IsOfOtherProtocol(request)
+				if isCommand && r.session.LosesCommand(podnet.LabelOf(request), "the dependency", r.config.State.External) {
+					return
+				}
 				request = connection.Intercept(request, func(one postgres.Statement) bool {
 					return r.session.FailsStatement(one.Shape, one.IsWrite, r.config.State.External)
 				})

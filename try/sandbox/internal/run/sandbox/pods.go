@@ -94,7 +94,7 @@ type commandUse struct {
 	sent   []time.Time
 }
 
-// captureCommands implements lockstep.World.AfterTurn. The first command of each kind is a crash point.
+// captureCommands implements lockstep.World.AfterTurn. The first command of each kind that arrives is a crash point.
 func (r *run) captureCommands(p *lockstep.Process) {
 	s := r.sandbox
 	if hasOwnNetwork := p.Container != nil && p.Role == lockstep.Pod; hasOwnNetwork {
@@ -106,6 +106,10 @@ func (r *run) captureCommands(p *lockstep.Process) {
 			continue
 		}
 		r.short.Active(r.Now())
+		if r.session.LosesCommand(command.Label, to.String(), "") {
+			s.world.LoseInput(command.From)
+			continue
+		}
 		key := commandKey{to, command.Label, command.Shape}
 		if r.commands[key] == nil {
 			w := &protocol.WriteRecord{
