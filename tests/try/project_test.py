@@ -1147,6 +1147,13 @@ class TestBundlesOfInit:
         assert yaml.safe_load(real.read())["install"] == {"manifests": ["last.yaml"]}
         assert real.read().count("# Dropped the bundle") == 3
 
+    def test_a_later_bundle_may_watch_another_namespace(self, real):
+        denies = "[random-name], env: [{name: DENY_LIST, value: default}]"
+        real.write({"a.yaml": BUNDLE.replace("random-name", "a"), "examples/task.yaml": TASK,
+                    "b.yaml": BUNDLE.replace("[random-name]", denies)})
+        real.stopgap(0, "init", "--", CONTROLLERS)
+        assert yaml.safe_load(real.read())["workloads"]["task"]["apply"] == ["stopgap-sample.yaml"]
+
     def test_keeps_the_bundle_that_gets_furthest(self, real):
         real.write({"a.yaml": BUNDLE.replace("random-name", "a"),
                     "b.yaml": BUNDLE.replace('verbs: ["*"]', "verbs: [get, list, watch]"),

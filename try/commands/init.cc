@@ -531,7 +531,8 @@ absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey sur
   std::vector<BundleAttempt> all;
   bool has_installed_one = false;
   while (true) {
-    ASSIGN_OR_RETURN(Setup setup, SetupOf(survey, files, options.samples));
+    ASSIGN_OR_RETURN(const InitOptions placed, InWatchedNamespace(options, files, survey));
+    ASSIGN_OR_RETURN(Setup setup, SetupOf(survey, files, placed.samples));
     BundleAttempt& next = all.emplace_back(BundleAttempt{
         config::ProgramFor(options.command, files, survey.container), std::move(setup)});
     if (options.no_check) break;
@@ -597,7 +598,6 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
                             "operator's repository, after generating its manifests");
   }
   ASSIGN_OR_RETURN(InitOptions chosen, WithChoices(options, files, survey));
-  ASSIGN_OR_RETURN(chosen, InWatchedNamespace(chosen, files, survey));
   ASSIGN_OR_RETURN(chosen, WithNodes(chosen, files, survey));
   ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, surveyor, chosen));
   RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());
