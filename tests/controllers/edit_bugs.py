@@ -5,8 +5,8 @@ objects/typed_crd.yaml describes their fields.
 
 import os
 
-from common import FIXED, case, is_ready, memory, owned_by, workload_spec
-from kube import create, delete, ensure, get, list_objects, patch, set_status
+from common import FIXED, case, digest, is_ready, memory, owned_by, workload_spec
+from kube import create, delete, ensure, get, list_objects, patch, set_status, uid_of
 
 
 def keep(app, name, data):
@@ -118,4 +118,15 @@ def needs_its_service(app):
         memory["created"] = ensure("Service", "db", owned_by(app), spec={"clusterIP": "None"})
     if FIXED or get("Service", "db"):
         keep(app, "settings", texts_of(app, "image"))
+    report(app)
+
+
+@case()
+def hashes_owner(app):
+    """Is correct. It annotates its child with a digest that covers the owner's UID."""
+    data = texts_of(app, "size")
+    annotations = {"hash": digest(f"{uid_of(app)} {data}")}
+    found = ensure("ConfigMap", "settings", {**owned_by(app), "annotations": annotations}, data=data)
+    if found["data"] != data:
+        patch(found, {"annotations": annotations}, data=data)
     report(app)

@@ -84,6 +84,12 @@ def test_a_child_goes_with_its_option(project, variant):
     assert titles == ["ConfigMap shop/monitor exists only after an edit"] * (variant == "faulty")
 
 
+def test_a_digest_of_the_owner_is_no_difference(project):
+    project.write("hashes-owner", EDITS, table.RECREATE)
+    output, result = project.test(0, "--max-runs=2")
+    assert "1 field tried" in output and not result["warnings"], output
+
+
 def test_failing_random_and_immutable_variants_are_no_findings_in_any_shard(project):
     project.write("has-odd-variants", EDITS)
     counts = "derived edits: 4 fields tried, 2 skipped, 0 left"

@@ -60,8 +60,8 @@ def test_the_tutorial_fixes_a_bug_in_a_new_kubebuilder_project(stopgap, director
     shown = textwrap.dedent(re.search(r"(?m)^    build: .*\n(    .*\n)+", text)[0])
     settings = directory / "stopgap.yaml"
     assert guides.shows(settings.read_text(), shown), settings.read_text()
-    change = re.search(r"(?m)^    ( +- patch: .*\n)", text)[1]
-    settings.write_text(re.sub(r"(?m)(^      #.*\n)+", change, settings.read_text(), count=1))
+    settings.write_text(re.sub(r"(?m)^( +- patch: .*\n)( +- patch: .*\n)+", r"\1",
+                               settings.read_text()))
     guides.follow(TUTORIAL, stopgap, [0], section="2.")
     guides.follow(TUTORIAL, stopgap, [0], section="3.")
 

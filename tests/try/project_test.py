@@ -1053,6 +1053,16 @@ class TestVerifiedInit:
         assert yaml.safe_load(real.read())["install"] == {"manifests": ["all.yaml"]}
 
     @pytest.mark.nightly(stage="try")
+    def test_the_steps_change_a_count_and_an_image_of_the_sample(self, real):
+        fields = r"\1replicas: {type: integer}\n\1image: {type: string}\n\g<0>"
+        real.write({"crd.yaml": re.sub("( *)command:", fields, CRD), "task.yaml": TASK.replace(
+            "{command: save}", "{command: save, replicas: 3, image: 'db:1'}")})
+        real.stopgap(0, "init", "--", CONTROLLERS, "unreported")
+        *patches, _, _ = yaml.safe_load(real.read())["workloads"]["task"]["steps"]
+        assert [step["patch"]["merge"]["spec"] for step in patches] == [
+            {"replicas": 2}, {"replicas": 3}, {"image": "db:1-derived"}]
+        assert "_FIELD" not in real.read()
+
     def test_a_step_that_breaks_the_controller_is_reported_and_left_out(self, real):
         crd = yaml.safe_load(re.sub("( *)command:", r"\1size: {type: integer}\n\g<0>", CRD))
         crd["spec"]["versions"][0]["subresources"]["scale"] = {

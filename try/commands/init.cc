@@ -25,6 +25,8 @@
 #include "try/commands/question.h"
 #include "try/commands/tester.h"
 #include "try/config/edit.h"
+#include "try/faults/edits.h"
+#include "try/init/changes.h"
 #include "try/init/namespaces.h"
 #include "try/init/nodes.h"
 #include "try/init/program.h"
@@ -193,6 +195,7 @@ struct Attempt {
   std::string stub = {};                       // Names a stub that it may lack, and why.
   config::Supplement supplement = {};          // Files that may have what it lacks.
   std::string bug = {};                        // What a step that breaks the controller does to it.
+  std::vector<config::Yaml> edits = {};        // The derived edits of the sample, as merge patches.
 
   bool Works() const { return problem.empty() && unproven.empty(); }
   // A greater value has got further.
@@ -280,6 +283,13 @@ void Examine(Trial& trial, const config::Repository& files, const Setup& setup, 
   const RunRecord* run = reference.run;
   ClearProgress();
   attempt.problem = output.ProblemOf(reference);
+  for (const protocol::Edit& edit : session.opened().edits()) {
+    const Subject edited = SampleOf(edit);
+    if (edited.kind == setup.sample.kind() &&
+        edited.name == config::TextAt(setup.sample.object, {"metadata", "name"}))
+      attempt.edits.push_back(
+          config::Yaml::parse(edit.patch(), nullptr, /*allow_exceptions=*/false));
+  }
   if (reference.broken_step) {
     attempt.bug = output.LineOfBrokenStep(reference);
     return;
@@ -389,7 +399,7 @@ std::string WhyOmitted(const Attempt& with_change, const Attempt& before) {
 // Gives `setup` its changes, and keeps those that work. `attempt` becomes that with all of those.
 void AddChanges(const Program& program, const config::Repository& files, const InitOptions& options,
                 Setup& setup, Attempt& attempt) {
-  const PlannedChanges all = config::ChangesFor(setup.sample, setup.survey);
+  const PlannedChanges all = config::ChangesFor(setup.sample, setup.survey, attempt.edits);
   setup.changes = all;
   if (options.no_check) return;
   for (config::Change& change : setup.changes) change.why_omitted = "Not tried:";

@@ -96,6 +96,21 @@ bool IsCustomResource(const Yaml& object) {
   return absl::StrContains(group, '.') && !absl::c_linear_search(kOwn, group);
 }
 
+const Yaml* VersionOf(const Yaml& object, const std::vector<Yaml>& crds) {
+  for (const Yaml& crd : crds) {
+    for (const Yaml& version : At(crd, {"spec", "versions"})) {
+      const std::string api_version =
+          absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}));
+      const bool is_its_type = At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
+                               TextAt(object, {"apiVersion"}) == api_version;
+      if (is_its_type && At(version, {"served"}) == true) return &version;
+    }
+  }
+  return nullptr;
+}
+
+const Yaml& SchemaOf(const Yaml& version) { return At(version, {"schema", "openAPIV3Schema"}); }
+
 std::vector<Yaml> ObjectsIn(const std::string& text) {
   return ParseYaml(text, "").value_or(std::vector<Yaml>());
 }

@@ -36,6 +36,10 @@ bool Mentions(const std::string& text, std::initializer_list<const char*> parts)
 // Returns whether an object's group is not one of Kubernetes' own.
 bool IsCustomResource(const Yaml& object);
 
+// Returns the item of a CRD's `versions` that serves a custom resource, or null.
+const Yaml* VersionOf(const Yaml& object, const std::vector<Yaml>& crds);
+const Yaml& SchemaOf(const Yaml& version);
+
 // Returns an object's API group, which is empty for the core group.
 std::string ApiGroupOf(const Yaml& object);
 

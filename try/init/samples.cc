@@ -54,22 +54,6 @@ std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::stri
   return "";
 }
 
-// Returns the item of a CRD's `versions` that serves a custom resource, or null.
-const Yaml* VersionOf(const Yaml& object, const std::vector<Yaml>& crds) {
-  for (const Yaml& crd : crds) {
-    for (const Yaml& version : At(crd, {"spec", "versions"})) {
-      const std::string api_version =
-          absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}));
-      const bool is_its_type = At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
-                               TextAt(object, {"apiVersion"}) == api_version;
-      if (is_its_type && At(version, {"served"}) == true) return &version;
-    }
-  }
-  return nullptr;
-}
-
-const Yaml& SchemaOf(const Yaml& version) { return At(version, {"schema", "openAPIV3Schema"}); }
-
 bool HasKindAndName(const Yaml& object) {
   return !TextAt(object, {"kind"}).empty() && !TextAt(object, {"metadata", "name"}).empty();
 }
@@ -209,48 +193,6 @@ const Yaml& ObjectUnderTest(const std::vector<Yaml>& objects) {
                       absl::c_any_of(objects, refers_to_it));
   };
   return *std::ranges::min_element(objects, {}, rank);
-}
-
-// The group keeps a custom kind apart from a built-in one of the same name.
-std::string ReferenceTo(const Yaml& object) {
-  const std::string group = ApiGroupOf(object),
-                    name_space = TextAt(object, {"metadata", "namespace"});
-  return absl::StrCat(TextAt(object, {"kind"}), group.empty() ? "" : ".", group, "/", name_space,
-                      name_space.empty() ? "" : "/", TextAt(object, {"metadata", "name"}));
-}
-
-std::string PatchStep(const Sample& sample, const std::string& merge) {
-  return absl::StrCat("- patch: {object: ", YamlScalar(ReferenceTo(sample.object)),
-                      ", merge: ", merge, "}");
-}
-
-// Returns the merge patches that scale down and up again, after scaling up first if the sample has
-// one replica or the least that its schema allows. Returns none without a scale subresource, or if
-// the sample lacks the part that it scales.
-std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml>& crds) {
-  const Yaml* version = VersionOf(object, crds);
-  if (version == nullptr) return {};
-  const std::string path = TextAt(*version, {"subresources", "scale", "specReplicasPath"});
-  const std::vector<std::string> keys = absl::StrSplit(path, '.', absl::SkipEmpty());
-  if (keys.empty()) return {};
-  const Yaml *value = &object, *schema = &SchemaOf(*version);
-  std::string opening;
-  for (const std::string& key : keys) {
-    const bool is_within_part = &key - keys.data() > 1;
-    if (is_within_part && value->is_null()) return {};
-    value = &At(*value, {key.c_str()});
-    schema = &At(*schema, {"properties", key.c_str()});
-    absl::StrAppend(&opening, "{", YamlScalar(key), ": ");
-  }
-  if (value->is_null()) value = &At(*schema, {"default"});
-  const int64_t count = value->is_number_integer() ? value->get<int32_t>() : 1;
-  const auto patch = [&](int64_t replicas) {
-    return absl::StrCat(opening, replicas, std::string(keys.size(), '}'));
-  };
-  if (count > 1 && At(*schema, {"minimum"}) != count) return {patch(count - 1), patch(count)};
-  // A schema may allow only 0 and 1.
-  if (At(*schema, {"maximum"}) == count) return {patch(0), patch(count)};
-  return {patch(count + 1), patch(count), patch(count + 1)};
 }
 
 // Returns the files whose objects can all be created and are not the operator itself.
@@ -444,41 +386,6 @@ Supplement FindSupplement(const std::vector<std::string>& complaints, const Samp
     absl::c_copy(usable.at(path), std::back_inserter(present));
   }
   return supplement;
-}
-
-std::vector<Change> ChangesFor(const Sample& sample, const Survey& survey) {
-  const std::string object = YamlScalar(ReferenceTo(sample.object));
-  std::vector<Change> changes;
-  for (const std::string& merge : ScalePatches(sample.object, survey.definitions)) {
-    if (changes.empty()) changes.push_back({.kind = Change::Kind::kScaling});
-    changes[0].steps.push_back(PatchStep(sample, merge));
-  }
-  changes.push_back({.kind = Change::Kind::kDeletion, .steps = {"- delete: " + object}});
-  changes.push_back(
-      {.kind = Change::Kind::kRecreation, .steps = {"- apply: " + YamlScalar(sample.file)}});
-  return changes;
-}
-
-std::string WorkloadText(const Sample& sample, const std::vector<Change>& changes) {
-  std::string text = absl::StrCat("  ", sample.workload_name(), ":\n    apply: [");
-  for (const std::string& other : sample.needs) absl::StrAppend(&text, YamlScalar(other), ", ");
-  const auto is_kept = [](const Change& one) { return one.why_omitted.empty(); };
-  absl::StrAppend(&text, YamlScalar(sample.file), "]\n    ",
-                  std::ranges::any_of(changes, is_kept) ? "" : "# ", "steps:\n");
-  const auto add = [&](const std::string& line) { absl::StrAppend(&text, "      ", line, "\n"); };
-  for (const Change& change : changes) {
-    if (change.kind == Change::Kind::kDeletion) {
-      add("# Changes find more bugs than creation does. Fill in those that your users make:");
-      if (&change == changes.data()) {
-        add("# " + PatchStep(sample, "{spec: {SIZE_FIELD: SMALLER}}"));
-        add("# " + PatchStep(sample, "{spec: {SIZE_FIELD: LARGER}}"));
-      }
-      add("# " + PatchStep(sample, "{spec: {VERSION_FIELD: NEWER}}"));
-    }
-    if (!is_kept(change)) add("# " + change.why_omitted);
-    for (const std::string& step : change.steps) add(is_kept(change) ? step : "# " + step);
-  }
-  return text;
 }
 
 }  // namespace try_::config

@@ -1,4 +1,4 @@
-// Finds the custom resources in a repository, and turns one into the workload of `stopgap init`.
+// Finds the custom resources in a repository that `stopgap init` may test.
 
 #ifndef TRY_INIT_SAMPLES_H_
 #define TRY_INIT_SAMPLES_H_
@@ -52,24 +52,6 @@ struct Supplement {
 // they name. Without any, returns the objects that they miss by name, or else by their custom kind.
 Supplement FindSupplement(const std::vector<std::string>& complaints, const Sample& sample,
                           const Repository& files, const Survey& survey);
-
-// Steps that only make sense together.
-struct Change {
-  enum class Kind : uint8_t { kScaling, kDeletion, kRecreation };
-  Kind kind;
-  std::vector<std::string> steps = {};  // In YAML, one line each.
-  std::string why_omitted = {};         // A sentence. If it is set, the steps become comments.
-};
-
-// Returns the changes that scale the sample if its CRD has a scale subresource, delete it and
-// create it again.
-//
-// See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers" (OSDI 2022),
-// whose bugs mostly need one of these sequences.
-std::vector<Change> ChangesFor(const Sample& sample, const Survey& survey);
-
-// Returns an entry of `workloads`.
-std::string WorkloadText(const Sample& sample, const std::vector<Change>& changes);
 
 }  // namespace try_::config
 

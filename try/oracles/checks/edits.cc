@@ -31,6 +31,16 @@ bool MayDependOnPath(const Difference& one, const Object& object) {
                  {"Job", "PersistentVolumeClaim", "ControllerRevision", "ReplicaSet", "Lease"});
 }
 
+// A digest that covers the sample's UID is constant for the reference run's sample, and masked for
+// any other creation.
+bool DiffersOnlyByMask(const Difference& one) {
+  const auto covers = [](const std::string& masked, const std::string& plain) {
+    return masked.contains(kRandom) && !plain.empty() && !plain.contains(kRandom) &&
+           MatchesGlob(absl::StrReplaceAll(masked, {{kRandom, "*"}}), plain);
+  };
+  return one.kind == kField && (covers(one.expected, one.found) || covers(one.found, one.expected));
+}
+
 bool IsWithinAny(const std::string& path, std::initializer_list<const char*> parents) {
   return std::ranges::any_of(parents, [&](const char* parent) { return IsWithin(path, parent); });
 }
@@ -179,7 +189,8 @@ Differences CompareResults(const StepEnd& expected, const StepEnd& found,
     } else {
       const Object& object = *holder.Find(one.object);
       const RunRecord& creator = one.kind == kMissing ? expected.run : found.run;
-      if (MayDependOnPath(one, object) || !IsCreatedByController(one.object, creator, snapshots))
+      if (MayDependOnPath(one, object) || DiffersOnlyByMask(one) ||
+          !IsCreatedByController(one.object, creator, snapshots))
         continue;
       one.owner = object.owner;
     }

@@ -29,6 +29,7 @@ type class int
 const (
 	givenCount class = iota
 	givenFlag
+	removedPart
 	removal
 	otherImage
 	mapEntry
@@ -84,7 +85,11 @@ func Derive(samples []Sample) []*protocol.Edit {
 	for _, sample := range samples {
 		for _, c := range changesIn([]string{"spec"}, sample.Spec, sample.Schema) {
 			key := fieldOfClass{c.class, c.path[len(c.path)-1]}
-			byClass[c.class] = append(byClass[c.class], ranked{c.editOf(sample), c.class, seen[key], len(c.path)})
+			size := len(c.path)
+			if c.class == removedPart { // an inner part is one feature, and a sample seldom works without an outer one
+				size = -size
+			}
+			byClass[c.class] = append(byClass[c.class], ranked{c.editOf(sample), c.class, seen[key], size})
 			seen[key]++
 		}
 	}
@@ -126,10 +131,18 @@ func changesIn(path []string, object map[string]any, schema Schema) (all []chang
 		}
 		all = append(all, changesOf(at, value, field)...)
 		if schema.isOptional(key) && !field.hasDefault(value) {
-			all = append(all, change{removal, at, nil})
+			all = append(all, change{classOfRemoval(key, value), at, nil})
 		}
 	}
 	return all
+}
+
+// classOfRemoval tells a part, which usually switches a feature on, from a setting.
+func classOfRemoval(key string, value any) class {
+	if _, isPart := value.(map[string]any); isPart && !constraintName.MatchString(key) {
+		return removedPart
+	}
+	return removal
 }
 
 // changesOf returns the other values of a field that the sample has. It does not look into lists.

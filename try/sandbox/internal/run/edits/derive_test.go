@@ -65,3 +65,11 @@ properties:
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAnInnerPartIsRemovedFirst(t *testing.T) {
+	schema := Schema(parsed(t, "properties: {a: {}, b: {properties: {scaler: {}}}}"))
+	edits := Derive([]Sample{{Spec: parsed(t, "{a: x, b: {scaler: {}}}"), Schema: schema}})
+	if got := edits[0].Patch; got != `{"spec":{"b":{"scaler":null}}}` {
+		t.Errorf("got %s first", got)
+	}
+}
