@@ -940,6 +940,14 @@ class TestConfirm:
         project.stopgap(0, "try", "--workload=a")
         assert "inconclusive in 1 of 2 workloads" in project.stopgap(3, "try")
 
+    def test_a_confirmation_ends_the_doubt_of_init(self, project):
+        doubt = ("  # Uncertain: no condition shows success. "
+                 "`stopgap check --confirm` adds `expect`.\n")
+        project.write({"stopgap.yaml": self.SILENT + "workloads:\n" + "".join(
+            f"{doubt}  {name}:\n    seed: 2\n" for name in "ab")})
+        project.stopgap(0, "check", "--confirm", "--workload=a")
+        assert project.read().count(doubt) == project.read().count(doubt + "  b:") == 1
+
     @pytest.mark.parametrize("layout", (
         "",
         "workloads: {a: {}}",

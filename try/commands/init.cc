@@ -254,8 +254,7 @@ std::string FileText(const Program& program, const Setup& setup, const Attempt& 
                     "  # Uncertain: this sample is not verified: ", CommentText(attempt.problem),
                     "\n");
   } else if (!attempt.unproven.empty()) {
-    doubts +=
-        "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
+    doubts += config::kUnconfirmedComment;
   }
   if (!attempt.stub.empty())
     absl::StrAppend(&doubts, "  # Uncertain: it may need ", CommentText(attempt.stub), ".\n");
@@ -528,8 +527,9 @@ std::string DroppedBundlesOf(const std::vector<BundleAttempt>& all, const Bundle
   for (const BundleAttempt& one : all) {
     if (&one == &kept || one.setup.survey.tool.empty()) continue;
     const std::string& problem = one.attempt.problem;
+    const char* no_evidence = kept.attempt.Works() ? reports::kNoEvidence : "it gets no further";
     absl::StrAppend(&text, "# Dropped the bundle ", CommentText(one.setup.survey.source), ": ",
-                    CommentText(problem.empty() ? reports::kNoEvidence : problem), "\n");
+                    CommentText(problem.empty() ? no_evidence : problem), "\n");
   }
   return text;
 }

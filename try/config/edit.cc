@@ -178,7 +178,9 @@ absl::StatusOr<std::string> WithExpectations(const std::string& text, const std:
   const std::string whole_lines = text.empty() || text.ends_with('\n') ? text : text + "\n";
   for (const std::string& edit : ExpectationEdits(whole_lines, before, path, items)) {
     const absl::StatusOr<File> after = ParseFile(edit, name);
-    if (after.ok() && after->campaign.DebugString() == wanted.DebugString()) return edit;
+    if (!after.ok() || after->campaign.DebugString() != wanted.DebugString()) continue;
+    const std::string start = absl::StrCat("  ", entry, ":\n");
+    return absl::StrReplaceAll(edit, {{kUnconfirmedComment + start, start}});
   }
   return before.Error(path, absl::StrCat("cannot edit this layout; add expect: [",
                                          absl::StrJoin(items, ", "), "]"));

@@ -21,6 +21,10 @@ absl::StatusOr<std::string> WithRules(const std::string& text, const std::string
                                       const std::vector<std::string>& matches,
                                       const std::string& reason);
 
+// Precedes a workload of `init` until WithExpectations edits that.
+inline constexpr char kUnconfirmedComment[] =
+    "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
+
 // Likewise adds values of `expect` to the workload `entry`, or to the top level if that is empty.
 // `text` may be empty. Errors: InvalidArgument if it is invalid, or its layout does not allow this.
 absl::StatusOr<std::string> WithExpectations(const std::string& text, const std::string& name,

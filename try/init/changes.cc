@@ -78,7 +78,8 @@ Change ScalingOf(const Sample& sample, const Survey& survey, const std::vector<F
   if (version == nullptr) return scaling;
   Keys keys = ScaledField(sample.object, *version);
   const auto count = std::ranges::find_if(edits, [](const FieldEdit& edit) {
-    return edit.before->is_number_integer() && edit.after->is_number_integer();
+    const bool has_default = edit.keys == Keys{"spec", "replicas"};
+    return (has_default || edit.before->is_number_integer()) && edit.after->is_number_integer();
   });
   if (keys.empty() && count != edits.end()) keys = count->keys;
   if (keys.empty()) return scaling;
@@ -90,7 +91,8 @@ Change ScalingOf(const Sample& sample, const Survey& survey, const std::vector<F
 Change RolloutOf(const Sample& sample, const std::vector<FieldEdit>& edits) {
   const auto image = std::ranges::find_if(edits, [](const FieldEdit& edit) {
     const std::string before = TextAt(*edit.before, {});
-    return before.contains(':') && TextAt(*edit.after, {}).starts_with(before);
+    return !before.empty() && Mentions(edit.keys.back(), {"image", "Image"}) &&
+           TextAt(*edit.after, {}).starts_with(before);
   });
   Change rollout = {.kind = Change::Kind::kRollout};
   if (image != edits.end())

@@ -159,7 +159,7 @@ func changesOf(path []string, value any, schema Schema) []change {
 		if other := schema.otherChoice(value); other != nil {
 			return []change{{otherChoice, path, other}}
 		}
-		if hasTag := strings.Contains(value, ":") && !strings.Contains(value, "@"); hasTag && imageName.MatchString(key) {
+		if value != "" && !strings.Contains(value, "@") && imageName.MatchString(key) {
 			return []change{{otherImage, path, value + "-derived"}}
 		}
 	case map[string]any:
@@ -199,6 +199,10 @@ func addition(path []string, schema Schema) (_ change, exists bool) {
 		return change{wellKnown, path, value}, true
 	}
 	switch {
+	case schema.child("items").has("name", "value", "valueFrom"): // a list of EnvVar
+		return change{wellKnown, path, []any{map[string]any{"name": "DERIVED", "value": "1"}}}, true
+	case schema.has("limits", "requests"): // ResourceRequirements
+		return change{wellKnown, path, map[string]any{"requests": map[string]any{"cpu": "17m"}}}, true
 	case schema["type"] == "boolean":
 		return change{absentFlag, path, schema["default"] != true}, true
 	case schema["type"] == "integer" && countName.MatchString(key):

@@ -38,6 +38,10 @@ func (s Schema) isOptional(name string) bool {
 	return s.properties()[name] != nil && !slices.Contains(s.list("required"), any(name))
 }
 
+func (s Schema) has(properties ...string) bool {
+	return !slices.ContainsFunc(properties, func(name string) bool { return s.properties()[name] == nil })
+}
+
 func (s Schema) isMapOfStrings() bool { return s.child("additionalProperties")["type"] == "string" }
 
 func (s Schema) hasDefault(value any) bool { return isSameJSON(s["default"], value) }
