@@ -6,7 +6,7 @@ objects/typed_crd.yaml describes their fields.
 import os
 
 from common import FIXED, case, digest, is_ready, memory, owned_by, workload_spec
-from kube import create, delete, ensure, get, list_objects, patch, set_status, uid_of
+from kube import call, create, delete, ensure, get, list_objects, patch, set_status, uid_of
 
 
 def keep(app, name, data):
@@ -130,3 +130,16 @@ def hashes_owner(app):
     if found["data"] != data:
         patch(found, {"annotations": annotations}, data=data)
     report(app)
+
+
+@case()
+def drains_first(app):
+    """Is correct. It shrinks only once its application has moved the data, and stays ready."""
+    old = (get("ConfigMap", "settings") or {}).get("data", {}).get("size", 0)
+    report(app)
+    if int(old) > app["spec"]["size"]:
+        try:
+            call("POST", "/drain", server="db.example.com")
+        except OSError:
+            return 60
+    return keep(app, "settings", texts_of(app, "size"))

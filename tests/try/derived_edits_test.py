@@ -84,6 +84,14 @@ def test_a_child_goes_with_its_option(project, variant):
     assert titles == ["ConfigMap shop/monitor exists only after an edit"] * (variant == "faulty")
 
 
+def test_an_edit_that_needs_the_application_is_skipped(project):
+    project.write("drains-first", EDITS)
+    _, result = project.test(0, "--max-runs=2")
+    assert not result["warnings"]
+    assert [check["message"] for check in result["checks"] if check["status"] == "skipped"] == [
+        "the edit needs a server that the sandbox lacks"]
+
+
 def test_a_digest_of_the_owner_is_no_difference(project):
     project.write("hashes-owner", EDITS, table.RECREATE)
     output, result = project.test(0, "--max-runs=2")

@@ -1101,6 +1101,16 @@ class TestVerifiedInit:
         assert project["workloads"]["task"]["apply"] == [
             "examples/login.yaml", "examples/task.yaml"]
 
+    def test_copies_a_missing_object_into_the_namespace_of_the_sample(self, real):
+        real.write({
+            "crd.yaml": CRD, "examples/task.yaml": TASK,
+            "test/login.yaml":
+                "{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: tests}}",
+            "start": f"kubectl get -n default secret login && exec {CONTROLLERS} random-name"})
+        real.stopgap(0, "init", "--", "sh", "start")
+        assert yaml.safe_load(real.read())["workloads"]["task"]["apply"] == [
+            "stopgap-objects.yaml", "examples/task.yaml"]
+
     def test_uses_the_crds_alone_if_no_bundle_can_be_installed(self, real):
         real.write({
             "deploy/all.yaml": OPERATOR.replace("ARGS", "[]")

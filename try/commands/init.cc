@@ -349,6 +349,18 @@ Attempt RunAttempt(const Program& program, const Setup& setup, const config::Rep
   return attempt;
 }
 
+// Returns the name of a file with `text`. It replaces no other, which the user may have edited.
+absl::StatusOr<std::string> WriteNewFile(const char* stem, const std::string& text) {
+  for (int number = 1;; ++number) {
+    const std::string path =
+        absl::StrCat(stem, number == 1 ? "" : absl::StrCat("-", number), ".yaml");
+    if (std::error_code error; !std::filesystem::exists(path, error))
+      RETURN_IF_ERROR(base::WriteFile(path, text));
+    ASSIGN_OR_RETURN(const std::string stored, base::ReadFile(path));
+    if (stored == text) return path;
+  }
+}
+
 absl::StatusOr<Setup> Supplemented(Setup setup, const config::Supplement& supplement,
                                    const config::Repository& files) {
   for (const std::string& path : supplement.crds) {
@@ -364,6 +376,24 @@ absl::StatusOr<Setup> Supplemented(Setup setup, const config::Supplement& supple
   return setup;
 }
 
+// Returns `setup` with a copy of each added file in the sample's namespace. Errors: NotFound if all
+// are there already.
+absl::StatusOr<Setup> SupplementedNearSample(Setup setup, const config::Supplement& supplement,
+                                             const config::Repository& files) {
+  const size_t count = setup.paths.size();
+  for (const std::string& path : supplement.objects) {
+    const auto moved =
+        config::MoveToSample(setup.sample.object, config::ObjectsIn(files.at(path)), setup.survey);
+    if (!moved) continue;
+    ASSIGN_OR_RETURN(setup.paths.emplace_back(), WriteNewFile("stopgap-objects", moved->text));
+    base::Warn(absl::StrCat("wrote ", setup.paths.back(), ", which has the objects of ", path,
+                            " in the namespace ", moved->name_space));
+  }
+  if (setup.paths.size() == count) return absl::NotFoundError("no object is elsewhere");
+  ASSIGN_OR_RETURN(setup.sample, config::ReadSample(setup.paths, files, setup.survey));
+  return setup;
+}
+
 // Tries `setup`, and again with the files that may have what it lacks. Those that get the run
 // further stay in `setup`.
 Attempt BestAttempt(const Program& program, const config::Repository& files,
@@ -371,16 +401,20 @@ Attempt BestAttempt(const Program& program, const config::Repository& files,
   constexpr int kSupplementsMax = 5;
   Attempt best = RunAttempt(program, setup, files, options);
   for (int added = 0; added < kSupplementsMax && !best.supplement.empty(); ++added) {
-    const absl::StatusOr<Setup> more = Supplemented(setup, best.supplement, files);
-    if (!more.ok()) break;
-    const Attempt next = RunAttempt(program, *more, files, options);
-    const bool has_other_problem = !best.problem.empty() && next.problem != best.problem;
-    if (!next.Works() && !(has_other_problem && next.has_opened)) {
-      base::Warn("that did not help, so it is left out");
+    const auto helps = [&](const absl::StatusOr<Setup>& more) {
+      if (!more.ok()) return false;
+      const Attempt next = RunAttempt(program, *more, files, options);
+      const bool has_other_problem = !best.problem.empty() && next.problem != best.problem;
+      if (!next.Works() && !(has_other_problem && next.has_opened)) {
+        base::Warn("that did not help, so it is left out");
+        return false;
+      }
+      std::tie(setup, best) = std::tie(*more, next);
+      return true;
+    };
+    if (!helps(Supplemented(setup, best.supplement, files)) &&
+        !helps(SupplementedNearSample(setup, best.supplement, files)))
       break;
-    }
-    setup = *more;
-    best = next;
   }
   return best;
 }
@@ -421,7 +455,7 @@ void AddChanges(const Program& program, const config::Repository& files, const I
     changes[at] = all[at];
     const std::string reason = try_with(changes);
     setup.changes[at].why_omitted = reason;
-    if (!reason.empty()) base::Warn(absl::StrCat(reason, " ", all[at].steps[0].substr(2)));
+    if (!reason.empty()) base::Warn(absl::StrCat(reason, " [", all[at].steps[0].substr(2), "]"));
   }
 }
 
@@ -471,18 +505,6 @@ absl::StatusOr<Setup> SetupOf(const Survey& found, const config::Repository& fil
   Setup setup = {config::WithoutSamples(found, named, files), samples};
   ASSIGN_OR_RETURN(setup.sample, config::ReadSample(samples, files, setup.survey));
   return setup;
-}
-
-// Returns the name of a file with `text`. It replaces no other, which the user may have edited.
-absl::StatusOr<std::string> WriteNewFile(const char* stem, const std::string& text) {
-  for (int number = 1;; ++number) {
-    const std::string path =
-        absl::StrCat(stem, number == 1 ? "" : absl::StrCat("-", number), ".yaml");
-    if (std::error_code error; !std::filesystem::exists(path, error))
-      RETURN_IF_ERROR(base::WriteFile(path, text));
-    ASSIGN_OR_RETURN(const std::string stored, base::ReadFile(path));
-    if (stored == text) return path;
-  }
 }
 
 // Returns `options` with a further sample file if the samples select Nodes that they lack.

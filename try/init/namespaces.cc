@@ -57,6 +57,19 @@ std::string WatchedInsteadOf(const std::string& current, const Survey& survey) {
   return "";
 }
 
+std::string MovedText(std::vector<Yaml> objects, const std::string& from, const std::string& to,
+                      const Survey& survey) {
+  std::string text;
+  for (Yaml& object : objects) {
+    const bool is_namespaced =
+        At(object, {"kind"}) != "Namespace" && At(object, {"kind"}) != "Node";
+    if (is_namespaced && NamespaceOf(object, survey) == from) object["metadata"]["namespace"] = to;
+    absl::StrAppend(&text, "---\n", object.dump(2, ' ', false, Yaml::error_handler_t::replace),
+                    "\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::optional<MovedSample> MoveToWatchedNamespace(const Yaml& sample, std::vector<Yaml> objects,
@@ -69,15 +82,17 @@ std::optional<MovedSample> MoveToWatchedNamespace(const Yaml& sample, std::vecto
   };
   if (moved.name_space.empty() || std::ranges::any_of(survey.definitions, is_of_cluster))
     return std::nullopt;
-  for (Yaml& object : objects) {
-    const bool is_namespaced =
-        At(object, {"kind"}) != "Namespace" && At(object, {"kind"}) != "Node";
-    if (is_namespaced && NamespaceOf(object, survey) == current)
-      object["metadata"]["namespace"] = moved.name_space;
-    absl::StrAppend(&moved.text, "---\n",
-                    object.dump(2, ' ', false, Yaml::error_handler_t::replace), "\n");
-  }
+  moved.text = MovedText(std::move(objects), current, moved.name_space, survey);
   return moved;
+}
+
+std::optional<MovedSample> MoveToSample(const Yaml& sample, std::vector<Yaml> objects,
+                                        const Survey& survey) {
+  if (objects.empty()) return std::nullopt;
+  const std::string from = TextAt(objects[0], {"metadata", "namespace"}),
+                    to = NamespaceOf(sample, survey);
+  if (from.empty() || from == to) return std::nullopt;
+  return MovedSample{.name_space = to, .text = MovedText(std::move(objects), from, to, survey)};
 }
 
 }  // namespace try_::config

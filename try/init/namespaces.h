@@ -21,6 +21,10 @@ struct MovedSample {
 std::optional<MovedSample> MoveToWatchedNamespace(const Yaml& sample, std::vector<Yaml> objects,
                                                   const Survey& survey);
 
+// Returns `objects` in the namespace of `sample`, if the first of them names another.
+std::optional<MovedSample> MoveToSample(const Yaml& sample, std::vector<Yaml> objects,
+                                        const Survey& survey);
+
 }  // namespace try_::config
 
 #endif  // TRY_INIT_NAMESPACES_H_

@@ -22,6 +22,14 @@ bool HasNewErrors(const RunRecord& run, const RunRecord& reference) {
   return run.end != RunRecord::End::kConverged || ErrorsIn(run).size() > ErrorsIn(reference).size();
 }
 
+bool MissesNewServer(const RunRecord& run, const RunRecord& reference) {
+  return std::ranges::any_of(run.observations.unreachable(), [&](const auto& call) {
+    return std::ranges::none_of(reference.observations.unreachable(), [&](const auto& usual) {
+      return usual.host() == call.host() && usual.object() == call.object();
+    });
+  });
+}
+
 bool CreatesChildAtFirst(const RunRecord& run) {
   return std::ranges::any_of(run.writes, [](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && write.step() == 0 && write.changed() &&
@@ -74,6 +82,9 @@ class EditExaminer {
     Differences broken = NewPanicIn(run_, reference_, snapshots_);
     if (broken.empty()) broken = LoopsIn(run_, snapshots_);
     if (!broken.empty() || StepEnd{run_, 1}.view() == nullptr) return AfterEdit(broken, run_);
+    // A controller may have to ask its application before it scales down.
+    if (MissesNewServer(run_, reference_))
+      return {.obstacle = "the edit needs a server that the sandbox lacks"};
 
     const RunRecord& direct = is_reverted ? reference_ : *variant;
     const EditedAndDirect both = {{run_, 1}, {direct, 0}};

@@ -439,7 +439,7 @@ func (r *run) end() {
 	}
 	r.watchdog.Stop()
 	r.stop(nil)
-	if r.isReference() {
+	if isOnlyEdit := len(r.request.Faults) == 1 && r.request.Faults[0].Edit != nil; r.isReference() || isOnlyEdit {
 		r.misses = s.network.Router.Misses(s.snapshots.Objects(), s.namespace)
 	}
 	s.endWorld()

@@ -18,6 +18,9 @@ func (s *sandbox) explain(misses []*application.Miss, q *protocol.RunRequest) (c
 		calls = append(calls, m.Unreachable)
 		key += fmt.Sprintln(m.Host, m.Object, m.Port)
 	}
+	if len(q.Faults) > 0 { // no message describes those of a derived edit
+		return calls
+	}
 	if known, isKnown := s.explained[key]; isKnown || len(calls) == 0 {
 		return known
 	}
