@@ -125,10 +125,10 @@ def needs_its_service(app):
 def hashes_owner(app):
     """Is correct. It annotates its child with a digest that covers the owner's UID."""
     data = texts_of(app, "size")
-    annotations = {"hash": digest(f"{uid_of(app)} {data}")}
-    found = ensure("ConfigMap", "settings", {**owned_by(app), "annotations": annotations}, data=data)
+    notes = {"annotations": {"hash": digest(f"{uid_of(app)} {data}")}}
+    found = ensure("ConfigMap", "settings", {**owned_by(app), **notes}, data=data)
     if found["data"] != data:
-        patch(found, {"annotations": annotations}, data=data)
+        patch(found, notes, data=data)
     report(app)
 
 

@@ -38,9 +38,9 @@ each_case = each_of(table.CASES)
 SAMPLE = set("""
     abandons-claim annotation-dropped claim-names-pod conflict-dropped counts-twice crash-loop
     deadline-is-final deposed-leader drops-command error-is-absence extends-expiry failure-unseen
-    fine-order fine-time folder-twice gone-is-done ignores-edit ignores-tombstone job-twice lease-abandoned
-    leaves-child logs-and-forgets marks-late missing-verb not-imitated overwrites-lists
-    own-write-cache password-emptied postpones-rotation read-error ready-but-failed
+    fine-order fine-time folder-twice gone-is-done ignores-edit ignores-tombstone job-twice
+    lease-abandoned leaves-child logs-and-forgets marks-late missing-verb not-imitated
+    overwrites-lists own-write-cache password-emptied postpones-rotation read-error ready-but-failed
     renames-migration response-fails retries-run-out rolls-past-unready secret-goes-first
     standby-works stays-read-only targets-dropped upgrade-renames volume-recreated wipes-claims
     wrong-lifetime
