@@ -32,7 +32,6 @@ namespace {
 using model::WriteTable;
 
 constexpr char kApplyPage[] = "gate/durable-writes.md";
-constexpr char kFurtherPage[] = "gate/all-writes.md";
 
 model::TableRequest RequestForTable() {
   return {.scenario_directory = absl::StrCat(base::Root(), "/scenarios")};
@@ -47,18 +46,12 @@ std::vector<std::string> StaleRowsOf(const std::string& page, const std::string&
   return messages;
 }
 
-absl::StatusOr<int> CheckOrWritePages(const TableOptions& options, const WriteTable& table) {
-  bool stale = false;
-  for (const auto& [page, text] :
-       {std::pair{kApplyPage, reports::ApplyTableMarkdown(table)},
-        {kFurtherPage, reports::FurtherTablesMarkdown(table, {.counts = false})}}) {
-    if (options.write) RETURN_IF_ERROR(base::WriteFile(DocPath(page), text));
-    for (const std::string& message : StaleRowsOf(page, text)) {
-      std::printf("STALE: %s\n", message.c_str());
-      stale = true;
-    }
-  }
-  return stale ? base::kExitStale : base::kExitOk;
+absl::StatusOr<int> CheckOrWritePage(const TableOptions& options, const WriteTable& table) {
+  const std::string text = reports::ApplyTableMarkdown(table);
+  if (options.write) RETURN_IF_ERROR(base::WriteFile(DocPath(kApplyPage), text));
+  const std::vector<std::string> stale = StaleRowsOf(kApplyPage, text);
+  for (const std::string& message : stale) std::printf("STALE: %s\n", message.c_str());
+  return stale.empty() ? base::kExitOk : base::kExitStale;
 }
 
 // Checks the argument of --example before the exploration, which is slow.
@@ -99,8 +92,7 @@ absl::StatusOr<model::TableRequest> RequestForTable(const TableOptions& options)
   model::TableRequest request = RequestForTable();
   ASSIGN_OR_RETURN(request.options.design, model::DesignByName(options.design));
   // Only the rows of --all have a slash in their ids.
-  request.all =
-      options.all || options.write || options.check || absl::StrContains(options.example, '/');
+  request.all = options.all || absl::StrContains(options.example, '/');
   request.wants_examples = [options](absl::string_view id) {
     return options.format != "markdown" || id == options.example;
   };
@@ -189,7 +181,7 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
   }
   int code = base::kExitOk;
   if (options.write || options.check) {
-    ASSIGN_OR_RETURN(code, CheckOrWritePages(options, table));
+    ASSIGN_OR_RETURN(code, CheckOrWritePage(options, table));
   } else if (!options.example.empty()) {
     RETURN_IF_ERROR(ShowExamples(options, table));
   } else if (options.format != "markdown") {
@@ -197,7 +189,7 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
     std::fputs((html ? reports::TableHtml(table) : reports::ToJson(table)).c_str(), stdout);
   } else {
     std::fputs(reports::ApplyTableMarkdown(table).c_str(), stdout);
-    if (options.all) std::printf("\n%s", reports::FurtherTablesMarkdown(table, {}).c_str());
+    if (options.all) std::printf("\n%s", reports::FurtherTablesMarkdown(table).c_str());
   }
   const auto holes = absl::c_count_if(table.sections(0).rows(),
                                       [](const WriteTable::Row& row) { return row.hole(); });

@@ -69,8 +69,6 @@ TEST(TableTest, CheckNamesOnlyTheRowsThatWereEdited) {
                                                  {{"waits for a late create", "waits"}});
   std::filesystem::remove_all(copy);
   ASSERT_TRUE(base::WriteFile(copy + "/docs/gate/durable-writes.md", edited).ok());
-  const std::string page = "docs/gate/all-writes.md";
-  ASSERT_TRUE(base::WriteFile(copy + "/" + page, SourceOf(page)).ok());
   std::filesystem::create_symlink(std::filesystem::absolute("scenarios"), copy + "/scenarios");
 
   TableOptions options;

@@ -142,9 +142,9 @@ void AddTable(const Parser& parser, Invocation& parsed) {
   AddParallel(command, options.parallel);
   AddScheduleDir(command, options.schedule_dir);
   const Flag check = command.AddSwitch("--check", options.check,
-                                       "Only verify that the tables in docs/ are up to date");
+                                       "Only verify that the table in docs/ is up to date");
   const Flag write = command.AddSwitch("--write", options.write,
-                                       "Regenerate the tables and the reference pages in docs/");
+                                       "Regenerate the table and the reference pages in docs/");
   write.Excludes("--check");
   for (const char* flag : {"--all", "--format", "--example", "--design"}) {
     check.Excludes(flag);

@@ -136,16 +136,14 @@ std::string UnreachedText(const model::WriteTable& table) {
                       absl::StrJoin(table.unreached(), "`, `"), "`.");
 }
 
-// `columns` is 4, or 5 with counts.
-std::string MarkdownRows(const model::WriteTable::Section& section, size_t columns) {
+std::string MarkdownRows(const model::WriteTable::Section& section) {
   std::vector<std::string> cells = {kWriteColumns[0], kWriteColumns[1], kWriteColumns[2],
                                     kUserColumn, "Stops"};
-  cells.resize(columns);
-  std::string text = MarkdownLine(cells) + MarkdownLine(std::vector<std::string>(columns, "---"));
+  std::string text =
+      MarkdownLine(cells) + MarkdownLine(std::vector<std::string>(cells.size(), "---"));
   for (const model::WriteTable::Row& row : section.rows()) {
     cells = {absl::StrCat(row.write(), "<br><sub>", RowNote(row), "</sub>"), row.next(),
              StopText(row, "<br>"), UserActionsText(row), absl::StrCat(row.stops())};
-    cells.resize(columns);
     text += MarkdownLine(cells);
   }
   return text;
@@ -276,12 +274,12 @@ std::string ApplyTableMarkdown(const model::WriteTable& table) {
                       ".\n`--all` adds the other writes and the assumptions.\n");
 }
 
-std::string FurtherTablesMarkdown(const model::WriteTable& table, FurtherTablesOptions options) {
+std::string FurtherTablesMarkdown(const model::WriteTable& table) {
   std::string text = "# All durable writes\n";
   for (int at = 1; at < table.sections_size(); ++at) {
     const model::WriteTable::Section& section = table.sections(at);
     absl::StrAppend(&text, "\n## ", section.heading(), "\n\n", MarkdownConditions(section), "\n",
-                    MarkdownRows(section, options.counts ? 5 : 4));
+                    MarkdownRows(section));
   }
   if (!table.unreached().empty()) absl::StrAppend(&text, "\n", UnreachedText(table), "\n");
   text += "\n## Assumptions\n\n";

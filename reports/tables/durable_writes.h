@@ -17,11 +17,8 @@ namespace reports {
 // exception that many rows share.
 std::string ApplyTableMarkdown(const model::WriteTable& table);
 
-struct FurtherTablesOptions {
-  bool counts = true;  // They depend on how states are merged, so the checked-in page has none.
-};
 // Returns the sections that `table --all` adds.
-std::string FurtherTablesMarkdown(const model::WriteTable& table, FurtherTablesOptions options);
+std::string FurtherTablesMarkdown(const model::WriteTable& table);
 
 // Returns a self-contained page with the order of the writes and every section. A row opens the
 // timelines of its examples.

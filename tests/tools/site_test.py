@@ -122,6 +122,16 @@ def test_only_names_in_prose_become_links():
     assert linked == kept + "[a-b-c](../y/q#a-b-c)."
 
 
+@pytest.mark.nightly
+def test_the_site_has_the_rows_of_all_writes(stopgap_program, gate_program, monkeypatch):
+    monkeypatch.setenv("STOPGAP_ROOT", str(TREE))
+    monkeypatch.setenv("STOPGAP_GATE", str(gate_program))
+    (page,) = build_site.further_writes(stopgap_program).values()
+    assert "## Every write of a reading" in page
+    assert "row `apply/lease-held`" in page
+    assert "| The Job's create |" not in page
+
+
 @pytest.mark.parametrize("text, problems", [
     ("[a](b.md#title) [b](../main.cc) [c](https://example.com/x) `[d](e)`", []),
     ("[a](c.md)", ["docs/a.html: broken link: c.html"]),

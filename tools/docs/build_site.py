@@ -3,7 +3,8 @@
 
 The navigation follows the lists of docs/README.md. The site needs no other server: it has a page
 for each source file that the documentation links to, and one real report of each program. It also
-has the catalogues of properties, rules and writes, which are generated here and not checked in.
+has the catalogues of properties, rules and writes, and the rows of `stopgap table --all`, which are
+generated here and not checked in.
 
 Exit codes: 0 built; 1 a link is broken, or a page is missing from docs/README.md; 2 a program
 could not be installed or has failed.
@@ -162,6 +163,12 @@ def read_catalogues(program):
             for name, text in sorted(json.loads(run([program])).items())}
 
 
+def further_writes(stopgap):
+    """Returns the page of the rows that `table --all` adds, by its path, like read_catalogues."""
+    rows = run([stopgap, "table", "--all"]).partition("\n# All durable writes\n")[2]
+    return {pathlib.Path("docs", "gate", "further-writes.md"): f"# Rows of all writes\n{rows}"}
+
+
 def build(tree, book, stopgap, catalogues):
     """Builds the site in `book`/site, and returns the problems. `book` is an empty directory."""
     sources = book / "src"
@@ -198,6 +205,7 @@ def main():
     shutil.rmtree(book, ignore_errors=True)
     book.mkdir()
     catalogues = read_catalogues(run([TREE / "tools/setup/build", "catalogues"]))
+    catalogues |= further_writes(str(TREE / "stopgap"))
     if problems := build(TREE, book, str(TREE / "stopgap"), catalogues):
         sys.exit("\n".join(problems))
     print(f"Open {book}/site/index.html")
