@@ -17,6 +17,8 @@ namespace {
 // Bounds the memory for parsing a list.
 constexpr int kPageSize = 100;
 constexpr int64_t kWatchSeconds = 1800;
+// A log comes from a kubelet, so one hung node would hold up the passes of all other resources.
+constexpr int64_t kLogSilenceSeconds = 10;
 
 std::string AcceptedType(const Collection& collection, absl::string_view metadata_kind) {
   if (!collection.identity_only) return "application/json";
@@ -91,7 +93,8 @@ absl::StatusOr<api::AnyStored> ApiClient::Write(const api::Request& write) {
 absl::StatusOr<std::string> ApiClient::ReadLog(const api::LogCall& log) {
   return Fetch({.path = absl::StrCat(ObjectPath({api::Kind::kPod, log.namespace_, log.pod}),
                                      "/log?container=", UrlEscape(log.container),
-                                     "&limitBytes=", 2 * api::kFramePayloadMax)});
+                                     "&limitBytes=", 2 * api::kFramePayloadMax),
+                .silence_seconds = kLogSilenceSeconds});
 }
 
 absl::Status ApiClient::CreateEvent(const api::EventCall& event, const std::string& uid,

@@ -57,7 +57,7 @@ class ApiClient {
   absl::StatusOr<std::vector<api::AnyStored>> List(api::Kind kind, const std::string& namespace_);
   // Returns the stored object, which is null after a delete.
   absl::StatusOr<api::AnyStored> Write(const api::Request& write);
-  // Returns the first 64 MiB of a container's log.
+  // Returns the first 64 MiB of a container's log. Fails after 10 s without any data.
   absl::StatusOr<std::string> ReadLog(const api::LogCall& log);
   // Creates an Event for the object with the given UID.
   absl::Status CreateEvent(const api::EventCall& event, const std::string& uid, int64_t wall_ms);

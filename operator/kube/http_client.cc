@@ -72,6 +72,10 @@ class Transfer {
     Set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     Set(CURLOPT_NOSIGNAL, 1L);
     Set(CURLOPT_TIMEOUT_MS, std::max<long>(request_.timeout_ms, 1));
+    if (request_.silence_seconds > 0) {
+      Set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+      Set(CURLOPT_LOW_SPEED_TIME, long{request_.silence_seconds});
+    }
     // Detects a dead server under an idle watch.
     Set(CURLOPT_TCP_KEEPALIVE, 1L);
     Set(CURLOPT_TCP_KEEPIDLE, 30L);

@@ -26,6 +26,7 @@ struct HttpRequest {
   std::string content_type = "application/json";
   std::string accept = "application/json, */*";
   int64_t timeout_ms = 60'000;  // For the whole exchange.
+  int64_t silence_seconds = 0;  // If not 0, the request fails once no data arrives for so long.
   // If set, receives each line of a 200 response as it arrives. An error ends the request.
   std::function<absl::Status(absl::string_view)> on_line = nullptr;
 };
