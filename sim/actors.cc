@@ -9,6 +9,7 @@
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
 #include "sim/kube/node.h"
+#include "sim/kube/stall.h"
 #include "sim/ptah/orphan.h"
 #include "sim/ptah/rival.h"
 #include "sim/ptah/runner_process.h"
@@ -88,6 +89,7 @@ std::vector<WorldStep> Actors::Offer(const World& world, bool slow_people) const
   OfferDeliveries(world, steps);
   OfferInformers(context, world, steps);
   OfferClusterRestores(context, world, steps);
+  OfferStalls(context, world, steps);
   OfferClock(context, world, RivalDeadlines(world), polls_, steps);
   return steps;
 }
@@ -130,6 +132,8 @@ void Actors::Take(World& world, const WorldStep& step) const {
       return TakeNodeStep(context, world, step);
     case StepKind::kRestore:
       return RestoreCluster(context, world, step);
+    case StepKind::kStall:
+      return TakeStallStep(server_, world, step);
   }
 }
 

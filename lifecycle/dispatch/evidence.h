@@ -52,21 +52,23 @@ absl::StatusOr<std::vector<api::Stored<api::Pod>>> PodsOf(api::Client& client,
 bool HasStopped(const api::Pod& pod);
 
 // Returns whether the Pod of a read-only operation may still be running. A Pod not reported as
-// stopped counts until its deadline, grace period and a reporting delay have passed.
+// stopped counts until it is overdue: its deadline, grace period and a reporting delay have passed
+// since its start, or since its creation if it has none.
 bool MayStillRead(const api::Pod& pod, const api::Timing& timing, int64_t now_ms);
 
 // Returns whether the Job may have had Pods that its status does not count, because another client
 // edited its spec. For example, suspending and resuming a Job replaces its Pod without counting it.
 bool MayHaveUncountedPods(const api::Job& job);
 
-// Returns whether a read-only Job can no longer access the database: it is finished, finishing or
-// paused, and MayStillRead is false for all its Pods. Fails if the Pods cannot be listed.
+// Returns whether a read-only Job can no longer access the database: it is finished, finishing,
+// paused or overdue, and MayStillRead is false for all its Pods. Fails if the Pods cannot be
+// listed.
 absl::StatusOr<bool> ReadingIsOver(api::Client& client, const api::Job& job,
                                    const api::Timing& timing, int64_t now_ms);
 
 // Returns whether to stop waiting for an unfinished Job. For a read-only claim, this requires
-// ReadingIsOver. For an Apply, its deadline and grace periods must have passed without proof that
-// the executor terminated. Fails if the Pods cannot be listed.
+// ReadingIsOver. For an Apply, its deadline and grace periods must have passed. If the executor was
+// seen to terminate, the Job must be overdue too. Fails if the Pods cannot be listed.
 absl::StatusOr<bool> WillNotEnd(api::Client& client, const api::ActiveOperation& claim,
                                 const api::Job& job, const api::Timing& timing, int64_t now_ms);
 
@@ -80,6 +82,7 @@ struct PodEvidence {
   std::vector<std::string> pod_uids;  // The first kPodUidsMax, sorted.
   int64_t pod_count = 0;              // The number of Pods plus executor restarts.
   EvidenceProblem problem = EvidenceProblem::kNone;
+  std::string lost_node;  // The node of the only Pod, if that has stopped reporting.
   // Set only if there is exactly one Pod and `problem` is kNone.
   std::string pod_name;
   std::string pod_uid;

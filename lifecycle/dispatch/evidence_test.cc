@@ -284,6 +284,21 @@ TEST_F(EvidenceTest, ReadOnlyJobIsOverOnceNoPodCanRun) {
   EXPECT_TRUE(over());
 }
 
+TEST_F(EvidenceTest, OnlyTheControlPlanesMarkShowsALostNode) {
+  api::Pod pod = PodOf("p", "Running");
+  api::PodCondition* ready = pod.mutable_status()->add_conditions();
+  ready->set_type("Ready");
+  ready->set_status("True");
+  store_.Put(pod);
+  EXPECT_EQ(Collect().lost_node, "");
+  ready->set_status("False");
+  store_.Put(pod);
+  EXPECT_EQ(Collect().lost_node, "node");
+  ready->set_reason("ContainersNotReady");
+  store_.Put(pod);
+  EXPECT_EQ(Collect().lost_node, "");
+}
+
 TEST_F(EvidenceTest, MissingJobMayStillWrite) {
   store_.Put(PodOf("p", "Running"));
   EXPECT_TRUE(MayStillWrite(nullptr));

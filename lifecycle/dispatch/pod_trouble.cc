@@ -11,6 +11,10 @@ namespace {
 PodTrouble TroubleOf(const PodEvidence& evidence, const PodTrouble& shown) {
   if (evidence.problem == EvidenceProblem::kIntent)
     return {kPodRefused, "a Pod of the Job does not match the claim's admission snapshot"};
+  if (!evidence.lost_node.empty()) {
+    return {kNodeNotReady, absl::StrCat("the node ", evidence.lost_node,
+                                        " of the Job's Pod is not ready; the Pod may still run")};
+  }
   if (!evidence.why_not_started.empty())
     return {kPodNotStarted, absl::StrCat("the Pod cannot start: ", evidence.why_not_started)};
   // At the Job's deadline, Kubernetes removes the Pod or its explanation.
@@ -28,8 +32,8 @@ std::optional<PodTrouble> UnlessShown(PodTrouble trouble, const PodTrouble& show
 PodTrouble ShownPodTrouble(const Conditions& conditions) {
   for (const api::Condition& condition : conditions) {
     const std::string& reason = condition.reason();
-    const bool is_trouble =
-        reason == kJobRejected || reason == kPodRefused || reason == kPodNotStarted;
+    const bool is_trouble = reason == kJobRejected || reason == kPodRefused ||
+                            reason == kPodNotStarted || reason == kNodeNotReady;
     if (is_trouble && condition.status() == api::condition_status::kTrue)
       return {reason, condition.message()};
   }

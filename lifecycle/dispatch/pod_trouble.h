@@ -1,5 +1,5 @@
 // Computes the condition that says why a claim has no working Pod: its Job is rejected, or the Pod
-// cannot start, or it does not match the admission snapshot.
+// cannot start, has lost its node, or does not match the admission snapshot.
 //
 // The condition is informational. The claim stays active, and its outcome is decided when the Job
 // finishes. Until then the kubelet keeps trying, so a Pod starts once its missing Secret exists.
@@ -22,10 +22,12 @@
 
 namespace lifecycle::dispatch {
 
-// The condition reasons for a rejected Job, a mismatched Pod, and a Pod that cannot start.
+// The condition reasons for a rejected Job, a mismatched Pod, a Pod that cannot start, and one
+// whose node has stopped reporting.
 inline constexpr char kJobRejected[] = "JobRejected";
 inline constexpr char kPodRefused[] = "PodRefused";
 inline constexpr char kPodNotStarted[] = "PodNotStarted";
+inline constexpr char kNodeNotReady[] = "NodeNotReady";
 
 struct PodTrouble {
   std::string reason = {};

@@ -101,7 +101,9 @@ PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
   ASSIGN_OR_RETURN(const bool never, dispatch::WillNotEnd(pass.client(), work.claim(), *job,
                                                           pass.timing(), pass.NowMs()));
   if (never) {
-    constexpr char kWhy[] = "the claim's Job can no longer run but has no terminal condition";
+    constexpr char kWhy[] =
+        "the claim's Job can no longer run but has no terminal condition; check its Pod's node and "
+        "the Job controller";
     pass.client().Journal("give-up-a-job-that-never-ends");
     return work.operation().mutating ? RecordUnknownOutcome(pass, {.job = &job, .why = kWhy})
                                      : FailReading(pass, nullptr, kWhy);

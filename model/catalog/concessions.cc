@@ -74,7 +74,7 @@ const KnownWindowInfo& InfoOf(KnownWindow window) {
       {.name = "statement-outlives-its-pod",
        .text = "A stopped Pod counts as unable to write, but the database can still commit its "
                "last statement, after a reading has missed it or beside the next Apply.",
-       .scenarios = {"schema-orphan-replanned", "migration-orphan-undone"},
+       .scenarios = {"migration-orphan-undone", "schema-orphan-neighbour"},
        .harm = "SQL is applied twice, or two Applies change the database at once.",
        .is_hole = true},
       {.name = "waiting-uses-up-the-window",
@@ -90,6 +90,12 @@ const KnownWindowInfo& InfoOf(KnownWindow window) {
        .scenarios = {"schema-edited"},
        .harm = "Every other change to the database waits until the Lease expires.",
        .is_hole = true},
+      {.name = "lost-commit-counts-as-failed",
+       .text = "A migration's executor takes a lost response to COMMIT for a failure, and the "
+               "manager records that although the SQL has taken effect.",
+       .scenarios = {"migration-commit-lost", "migration-commit-lost-retried"},
+       .harm = "The status says that a committed file has failed, so a person may run it again.",
+       .is_hole = true},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -104,13 +110,13 @@ const Concessions& ConcessionsOf(absl::string_view design) {
     const Concessions newer = {
         .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,
                     kLostStatusDeleted, kLeaseOfRetiredClaim, kStatementOutlivesItsPod, kLateStart,
-                    kUnrecordedEpoch},
+                    kUnrecordedEpoch, kLostCommit},
         .keeps_run_across_rotation = false,
         .ends_proof_without_artifact = false,
         .refreshes_snapshot = false,
         .keeps_plan_of_invalid_approval = false,
         .kills_at_deadline = true,
-        .has_database_lock = false};
+        .runs_ptah = true};
     Concessions execution = newer;
     execution.windows.push_back(kUncertainRelease);
     execution.has_proof_settlement = false;

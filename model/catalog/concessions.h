@@ -32,9 +32,9 @@ enum class KnownWindow : uint8_t {
   kStatementOutlivesItsPod,
   kLateStart,
   kUnrecordedEpoch,
+  kLostCommit,
 };
-inline constexpr uint32_t kKnownWindowCount =
-    static_cast<uint32_t>(KnownWindow::kUnrecordedEpoch) + 1;
+inline constexpr uint32_t kKnownWindowCount = static_cast<uint32_t>(KnownWindow::kLostCommit) + 1;
 
 struct KnownWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.
@@ -61,7 +61,9 @@ struct Concessions {
   bool keeps_plan_of_invalid_approval = true;  // Otherwise the plan goes with its approval.
   bool dispatches_in_refused_realm = true;     // Otherwise the census also precedes each Job.
   bool kills_at_deadline = false;              // The runner gives its child no grace period.
-  bool has_database_lock = true;               // The session that sends the SQL holds a lock.
+  // The executor is Ptah v0.44.0. It takes a lost response for a failure, and only a schema's lock
+  // is in the session that sends the SQL.
+  bool runs_ptah = false;
 
   bool Has(KnownWindow window) const;
 };

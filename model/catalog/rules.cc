@@ -528,7 +528,9 @@ constexpr Named kOutcomesRules[] = {
      .definition = "While the Job is neither `Complete` nor `Failed`, keep the claim and poll "
                    "every five seconds.",
      .notes = "If the Pod cannot start, for example because its Secret is missing, the status "
-              "shows the kubelet's or the scheduler's words under the reason `PodNotStarted`."},
+              "shows the kubelet's or the scheduler's words under the reason `PodNotStarted`. If "
+              "Kubernetes has marked a running Pod as not ready, it names the node under "
+              "`NodeNotReady`."},
     {.name = "report-a-lingering-pod",
      .definition =
          "If a proof or deletion is waiting for a Pod that is past its deadline, name the Pod in a "
@@ -541,12 +543,14 @@ constexpr Named kOutcomesRules[] = {
                    "the outcome of an Apply is unknown.",
      .notes = "Since Kubernetes 1.31, a Job past its deadline has only `FailureTarget` until its "
               "last Pod terminates, which never happens on a lost node. A suspended Job does not "
-              "finish either. A reading waits until no Pod can still read and the Job will start "
-              "no more. A Pod that was not seen to stop counts until its deadline plus the grace "
-              "period plus 30 seconds, and a Job whose final condition is decided gets one minute "
-              "to finish. An Apply waits until one minute after the executor must have ended. If "
-              "the executor was seen to terminate, the wait continues: only the Job controller is "
-              "late, and the result is still readable."},
+              "finish either, nor does any while the Job controller is down. A reading waits until "
+              "no Pod can still read, and the Job will start no more or is overdue. A Job or a Pod "
+              "is overdue a minute after its deadline, which counts from its creation if nobody "
+              "has started it, and is the default window if it has none. A Job whose final "
+              "condition is decided gets one minute to finish. "
+              "An Apply waits until one minute after the executor must have ended. If the "
+              "executor was seen to terminate, its result is still readable, so the wait continues "
+              "until the Job is overdue."},
     {.name = "account-for-a-run-without-its-job",
      .definition = "If an Apply's Job is missing, replaced or owned by another object, record an "
                    "unknown outcome. Never recreate the Job."},

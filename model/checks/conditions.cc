@@ -10,8 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
+#include "model/checks/documented_waits.h"
 #include "model/checks/queries.h"
 #include "model/guarantees/obstacles.h"
+#include "sim/kube/node.h"
+#include "sim/users/artifacts.h"
 
 namespace model {
 namespace {
@@ -198,6 +201,26 @@ void AwaitedLeaseIsNamed(const PassContext& context, Findings& findings) {
   });
 }
 
+// Otherwise a lost node looks like slow SQL until the deadline.
+void LostNodeIsNamed(const PassContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.now.claim;
+  if (claim == nullptr || !RanWithoutFaults(context) || !OnlyWaited(context)) return;
+  const std::optional<DocumentedWait> wait = DocumentedWaitOf(context);
+  if (!wait || wait->subject != "the Job") return;
+  const std::vector<const api::Pod*> pods = PodsOf(context.end, claim->job_uid());
+  if (pods.size() != 1 || HasStopped(*pods[0]) || !sim::IsMarkedUnready(*pods[0])) return;
+  // A Pod or a Job that someone has disturbed is reported for that instead.
+  const sim::OperationTruth* operation = sim::OperationOf(context.end, claim->id());
+  const auto* job = context.end.Get<api::Job>(context.now.key->namespace_, claim->job_name());
+  if (operation == nullptr || !std::ranges::contains(operation->job_orders, sim::OrderOf(*job)))
+    return;
+  if (!pods[0]->metadata().annotations().contains(api::annotation::kAdmissionSnapshotDigest))
+    return;
+  findings.Expect(sim::StatusShowsError(*context.now.object, pods[0]->spec().node_name()), [&] {
+    return absl::StrCat(context.Name(), ": waits for a Pod on a lost node that no condition names");
+  });
+}
+
 }  // namespace
 
 std::vector<PropertyInfo> ConditionInvariants() {
@@ -219,12 +242,13 @@ std::vector<PropertyInfo> ConditionInvariants() {
        .risk = Risk::kStuck,
        .definition = "A blocked resource explains the action needed, a suspended migration "
                      "reports its unresolved run, a claim or proof names the Lease that it waits "
-                     "for, and a pass that fails without a fault emits a Warning Event.",
+                     "for, a claim names the lost node of its Pod, and a pass that fails without a "
+                     "fault emits a Warning Event.",
        .check = "The relevant condition has a message: `Blocked` for a blocked migration, "
                 "`WaitingForLease` for a Lease, otherwise `Ready`. A conflict is not a failure, "
                 "and a pause counts as a fault.",
        .at_change = {WaitingSaysWhy, SuspendedRunIsShown},
-       .after_pass = {FailureIsReported, AwaitedLeaseIsNamed}},
+       .after_pass = {FailureIsReported, AwaitedLeaseIsNamed, LostNodeIsNamed}},
   };
 }
 

@@ -26,6 +26,17 @@ struct DocumentedWait {
 // none, or if other work, such as a deletion or a contended Lease, takes precedence.
 std::optional<DocumentedWait> DocumentedWaitOf(const PassContext& context);
 
+// Returns when a reading's Job or Pod has used up its activeDeadlineSeconds, or else the default
+// window. One that nobody has started counts from its creation.
+template <class JobOrPod>
+int64_t DeadlineOfReading(const JobOrPod& object, const lifecycle::api::Timing& timing) {
+  const int64_t start_ms = object.status().start_time_ms();
+  return (start_ms != 0 ? start_ms : object.metadata().creation_timestamp_ms()) +
+         (object.spec().has_active_deadline_seconds()
+              ? 1000 * object.spec().active_deadline_seconds()
+              : timing.default_apply_window_ms);
+}
+
 // Whether the pass succeeded without a fault or a pause.
 bool RanWithoutFaults(const PassContext& context);
 // Whether the pass asked for a later one, and at most renewed a Lease.

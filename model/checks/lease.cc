@@ -10,6 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
 #include "model/checks/compare.h"
+#include "model/checks/documented_waits.h"
 #include "model/checks/queries.h"
 #include "sim/apiserver/interner.h"
 
@@ -264,10 +265,8 @@ void ContentionDoesNotStarve(const PassContext& context, Findings& findings) {
 constexpr int64_t kStopGraceMs = 30'000;
 
 // Whether the Pod's active deadline and grace period have passed.
-bool IsOverByItsClock(const api::Pod& pod, int64_t now_ms) {
-  const int64_t start_ms = pod.status().start_time_ms();
-  return start_ms != 0 && pod.spec().has_active_deadline_seconds() &&
-         now_ms >= start_ms + pod.spec().active_deadline_seconds() * 1000 + kStopGraceMs;
+bool IsOverByItsClock(const api::Pod& pod, const CheckContext& context) {
+  return context.world.now_ms >= DeadlineOfReading(pod, context.timing()) + kStopGraceMs;
 }
 
 // Whether the Job may start a Pod: it is not finishing, suspended or scaled to zero.
@@ -392,10 +391,14 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
                                 : uid == job_uid;
     if (!is_its_job) job = nullptr;
   }
-  if (job != nullptr && MayStart(*job) && MayStart(*AsRead(job, context))) return true;
+  // The Pod of an overdue Job is refused once no claim names that Job.
+  const auto may_start = [&](const api::Job& one) {
+    return MayStart(one) && context.world.now_ms < DeadlineOfReading(one, context.timing());
+  };
+  if (job != nullptr && may_start(*job) && may_start(*AsRead(job, context))) return true;
   const auto pods = PodsOf(context.world, job == nullptr ? job_uid : job->metadata().uid());
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
-    return !HasStopped(*pod) && !IsOverByItsClock(*pod, context.world.now_ms);
+    return !HasStopped(*pod) && !IsOverByItsClock(*pod, context);
   });
 }
 
@@ -561,7 +564,8 @@ std::vector<PropertyInfo> LeaseInvariants() {
        .risk = Risk::kTwoAtOnce,
        .definition = "A PtahSchema that abandons a Plan releases the Lease only after the Plan's "
                      "Job has ended.",
-       .check = "When the release is staged, the Job cannot start a Pod and no Pod can still read.",
+       .check = "When the release is staged, the Job cannot start a Pod or is past its deadline, "
+                "and no Pod can still read.",
        .at_change = {ReaderHasEnded}},
       {.name = "contention-does-not-starve",
        .level = Level::kInvariant,

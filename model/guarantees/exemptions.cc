@@ -341,6 +341,10 @@ constexpr Cause kReadBesideOrphan = {
     .explains = DatabaseWasUsedBesideAnOrphan,
     .is_consequence = true};
 
+constexpr Cause kCommitMisjudged = {
+    "Its executor has taken the lost response to a committed statement for a failure.",
+    [](const Case& at) { return at.truth.misjudged_a_commit; }};
+
 // --- The table ---
 
 using enum sim::Assumption;
@@ -415,6 +419,8 @@ constexpr Exemption kExemptions[] = {
     {kStatementOutlivesItsPod, "realm-held-through-the-proof", "last writer", kReadBesideOrphan},
     {kStatementOutlivesItsPod, "every-verdict-is-sound", "last writer", kReadBesideOrphan},
     {kStatementOutlivesItsPod, "every-verdict-is-sound", "orphan", kReadBesideOrphan},
+    {kLostCommit, "status-is-true", "outcome", kCommitMisjudged},
+    {kLostCommit, "status-is-true", "files", kCommitMisjudged},
 };
 
 bool IsInForce(const Exemption& row, const Transition& step) {

@@ -23,7 +23,7 @@ constexpr std::array kStepKinds = {
     sim::StepKind::kFinishJob,    sim::StepKind::kLoseLog,   sim::StepKind::kCollect,
     sim::StepKind::kAdvanceClock, sim::StepKind::kPerson,    sim::StepKind::kRival,
     sim::StepKind::kDeliver,      sim::StepKind::kInformers, sim::StepKind::kNode,
-    sim::StepKind::kRestore};
+    sim::StepKind::kRestore,      sim::StepKind::kStall};
 
 std::string VerdictGoal(Verdict verdict) {
   return absl::StrCat("conclusion ", VerdictName(verdict));
@@ -119,6 +119,8 @@ absl::string_view StepKindName(sim::StepKind kind) {
       return "node";
     case sim::StepKind::kRestore:
       return "restore";
+    case sim::StepKind::kStall:
+      return "stall";
   }
   return "";
 }

@@ -35,8 +35,11 @@ engine::Retaken<sim::World> RetakeEntry(OperatorSystem& system,
 
 void AdaptWorld(const Concessions& concessions, sim::World& initial) {
   initial.truth.kills_at_deadline = concessions.kills_at_deadline;
-  if (!concessions.has_database_lock)
+  if (concessions.runs_ptah) {
     initial.truth.assumptions.Drop(sim::Assumption::kSessionsHoldTheDatabaseLock);
+    initial.truth.assumptions.Drop(sim::Assumption::kLostCommitIsReported);
+    initial.truth.schemas_have_a_lock = true;
+  }
   const sim::ActBudget listed = initial.person;
   for (const auto& [key, left] : listed) {
     if (IsPossible(key.act, concessions)) continue;

@@ -155,7 +155,12 @@ TEST(ExemptionsTest, TheKnownWindows) {
   }
   used.Replay("lease-for-a-retired-claim", "newer");
   used.Search("migration-short-of-time", "newer");
-  used.Search("schema-orphan-replanned", "newer");
+  used.Search(MigrationWith({"earlier_releases: 1 artifacts: [GOOD, LAST_STATEMENT_FAILS]",
+                             "person { what: 'revert-release' } faults_max: 2",
+                             "world { orphaned_statements: true }"}),
+              "newer");
+  used.Search("migration-orphan-undone", "newer");
+  used.Search("migration-commit-lost", "newer");
   used.Search("schema-orphan-neighbour", "newer");
   for (uint32_t window = 0; window < kKnownWindowCount; ++window)
     used.ExpectAllOf(static_cast<KnownWindow>(window));

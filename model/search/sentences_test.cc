@@ -33,6 +33,11 @@ template <class Action>
 void AddEveryMode(std::vector<sim::StepAction>& actions) {
   if constexpr (std::is_same_v<Action, sim::UserStep>) {
     for (const sim::Act act : EnumeratorsOf<sim::Act>()) actions.push_back(Action{act});
+  } else if constexpr (std::is_same_v<Action, sim::StallStep>) {
+    for (const sim::Stallable actor : EnumeratorsOf<sim::Stallable>()) {
+      actions.push_back(Action{Action::kBegin, actor});
+      actions.push_back(Action{Action::kEnd, actor});
+    }
   } else if constexpr (requires { typename Action::Mode; }) {
     for (const auto mode : EnumeratorsOf<typename Action::Mode>()) actions.push_back(Action{mode});
   } else {

@@ -99,7 +99,8 @@ QuietSteps QuietStepsOf(std::vector<OperatorSystem::Step> steps) {
   QuietSteps quiet;
   for (OperatorSystem::Step& step : steps) {
     const bool ends_a_fault =
-        !step.pass && (step.world->Is(sim::Act::kLift) || step.world->Is(sim::Act::kRetire));
+        !step.pass && (step.world->Is(sim::Act::kLift) || step.world->Is(sim::Act::kRetire) ||
+                       step.world->Is(sim::StallStep::kEnd));
     if (!step.traits.recovers && !ends_a_fault) continue;
     if (!step.pass && step.world->kind() == sim::StepKind::kAdvanceClock) {
       quiet.clock = std::move(step);

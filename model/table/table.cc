@@ -115,8 +115,8 @@ bool MeetsTheConditions(const Scenario& scenario) {
   if (cell && sim::FailureCells()[*cell].mode == sim::FailureMode::kLogUnreadable) return false;
   return scenario.others().empty() && scenario.foreign() == Scenario::NOTHING &&
          scenario.clock_ahead_seconds() == 0 && scenario.dropped_assumptions().empty() &&
-         !scenario.world().lingering_pods() && !scenario.upload_results() &&
-         absl::c_none_of(scenario.person(), is_present_at_first);
+         !scenario.world().lingering_pods() && !scenario.world().stalls() &&
+         !scenario.upload_results() && absl::c_none_of(scenario.person(), is_present_at_first);
 }
 
 // Returns the rows that the current design's table of an Apply can have.

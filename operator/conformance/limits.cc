@@ -167,6 +167,8 @@ std::string LimitOf(const sim::World& before, const sim::WorldStep& step, const 
       return "there are no real nodes";
     case sim::StepKind::kRestore:
       return "the cluster cannot be restored from a backup";
+    case sim::StepKind::kStall:
+      return "no actor can be stalled";
   }
   return "";
 }

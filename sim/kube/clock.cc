@@ -121,6 +121,7 @@ class Targets {
 };
 
 bool SomethingIsDue(const KubeContext& context, const World& world) {
+  if (world.truth.stalls.Has(Stallable::kManager)) return false;
   for (const Process& process : world.processes) {
     if (!process.running || process.is_down) continue;
     for (const Work& work : process.work) {

@@ -1,10 +1,12 @@
 #include "sim/kube/node.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
+#include "lifecycle/api/names.h"
 #include "sim/kube/kubelet.h"
 
 namespace sim {
@@ -21,6 +23,21 @@ bool MayReconnect(const World& world, const PodRun& run) {
   return !run.is_paused && pod.metadata().deletion_timestamp_ms() == 0 && !HasEnded(pod);
 }
 
+// Only the control plane's mark is simulated of the condition Ready.
+// See: MarkPodsNotReady in pkg/controller/util/node/controller_utils.go.
+void SetUnready(const ApiServer& server, World& world, const api::Key& key, bool is_unready) {
+  const api::Pod& stored = world.Find(key)->object->As<api::Pod>();
+  if (IsMarkedUnready(stored) == is_unready) return;
+  auto pod = StatusBodyOf(stored);
+  pod->mutable_status()->clear_conditions();
+  if (is_unready) {
+    api::PodCondition* ready = pod->mutable_status()->add_conditions();
+    ready->set_type(api::condition::kReady);
+    ready->set_status(api::condition_status::kFalse);
+  }
+  CheckSucceeded(Update(server, world, kKubelet, std::move(pod), api::Subresource::kStatus));
+}
+
 class NodeOffers {
  public:
   NodeOffers(const KubeContext& context, const World& world, std::vector<WorldStep>& steps)
@@ -32,8 +49,11 @@ class NodeOffers {
     const Entry* entry = PodOf(world_, run);
     if (entry == nullptr) return;  // The Pod is already deleted.
     if (run.lost_at_ms != 0) {
+      const api::Pod& pod = entry->object->As<api::Pod>();
+      if (context_.rules.unready_pods && !HasEnded(pod) && !IsMarkedUnready(pod))
+        Add(NodeStep::kMarkPod, 0, "mark unreachable");
       if (context_.rules.nodes_stay_lost) return;
-      return OfferAfterwards(run, entry->object->As<api::Pod>());
+      return OfferAfterwards(run, pod);
     }
     if (run.state == RunState::kEnded || run.mislaid) return;
     if (context_.rules.paused_nodes && !run.is_paused &&
@@ -84,7 +104,8 @@ void Lose(const KubeContext& context, World& world, const std::string& uid, bool
                {.cause = ExitCause::kKilled, .output = Output::kNone, .disturbed = true});
 }
 
-void Reconnect(World& world, const std::string& uid) {
+void Reconnect(const ApiServer& server, World& world, const std::string& uid) {
+  SetUnready(server, world, PodOf(world, *RunOf(world, uid))->object->key, false);
   EditRun(world, uid)->lost_at_ms = 0;
   world.logs.Edit(uid).unreadable = false;
 }
@@ -96,12 +117,18 @@ void PauseNode(const KubeContext& context, World& world, const std::string& uid)
 }
 
 // An overdue process races with its own timer: it can send SQL until the clock next advances.
-void ResumeNode(World& world, const std::string& uid) {
+void ResumeNode(const ApiServer& server, World& world, const std::string& uid) {
   EditRun(world, uid)->is_paused = false;
-  if (MayReconnect(world, *RunOf(world, uid))) Reconnect(world, uid);
+  if (MayReconnect(world, *RunOf(world, uid))) Reconnect(server, world, uid);
 }
 
 }  // namespace
+
+bool IsMarkedUnready(const api::Pod& pod) {
+  return std::ranges::any_of(pod.status().conditions(), [](const api::PodCondition& condition) {
+    return condition.type() == api::condition::kReady;
+  });
+}
 
 void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
   NodeOffers offers(context, world, steps);
@@ -114,9 +141,10 @@ void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& ste
   if (step.Is(NodeStep::kPartition) || step.Is(NodeStep::kCrash)) {
     return Lose(context, world, uid, step.Is(NodeStep::kCrash));
   }
-  if (step.Is(NodeStep::kReconnect)) return Reconnect(world, uid);
+  if (step.Is(NodeStep::kReconnect)) return Reconnect(server, world, uid);
   if (step.Is(NodeStep::kPause)) return PauseNode(context, world, uid);
-  if (step.Is(NodeStep::kResume)) return ResumeNode(world, uid);
+  if (step.Is(NodeStep::kResume)) return ResumeNode(server, world, uid);
+  if (step.Is(NodeStep::kMarkPod)) return SetUnready(server, world, step.target, true);
   if (step.Is(NodeStep::kFailPod))
     return FailPod(server, world, step.target, api::reason::kNodeLost);
   // Like the Pod garbage collector, delete without a grace period.

@@ -18,6 +18,9 @@
 
 namespace sim {
 
+// Returns true if the control plane has marked the Pod as not ready (WorldRules::unready_pods).
+bool IsMarkedUnready(const lifecycle::api::Pod& pod);
+
 // List and apply NodeSteps. Nodes fail only with WorldRules::lost_nodes.
 void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& step);

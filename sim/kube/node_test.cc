@@ -35,6 +35,18 @@ TEST(NodeTest, IsNotLostByDefault) {
   EXPECT_FALSE(at.Find(StepKind::kNode).has_value());
 }
 
+TEST(NodeTest, PodIsUnreadyUntilItsNodeIsBack) {
+  WorldRules rules = kLosesNodes;
+  rules.unready_pods = true;
+  ActorWorld at(rules);
+  LoseNode(at, NodeStep::kPartition);
+  at.Take(NodeStep::kMarkPod);
+  EXPECT_TRUE(IsMarkedUnready(*at.ThePod()));
+  EXPECT_FALSE(at.Find(NodeStep::kMarkPod));
+  at.Take(NodeStep::kReconnect);
+  EXPECT_FALSE(IsMarkedUnready(*at.ThePod()));
+}
+
 TEST(NodeTest, PartitionFreezesPodStatusWhileTheProcessRuns) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);

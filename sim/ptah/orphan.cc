@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/runner_contract.h"
 #include "sim/state/actor.h"
 
 namespace sim {
@@ -16,6 +17,16 @@ bool IsAwaited(const World& world, int32_t database) {
   });
 }
 
+// Ptah's Observe and History take no lock, and a migration takes another one.
+bool NeedsTheLockOfASchema(const RunView& view) {
+  namespace operation = lifecycle::api::runner_operation;
+  if (!view.world.truth.schemas_have_a_lock || view.database < 0) return false;
+  const std::optional<Orphan>& orphan = view.world.truth.databases[view.database]->orphan;
+  const absl::string_view name = view.instructions.operation;
+  return orphan.has_value() && orphan->statement.file < 0 &&
+         (name == operation::kApply || name == operation::kPlan);
+}
+
 }  // namespace
 
 bool IsLocked(const World& world, int32_t database) {
@@ -24,7 +35,8 @@ bool IsLocked(const World& world, int32_t database) {
 }
 
 bool WaitsForLock(const RunView& view) {
-  if (view.run.state != RunState::kWaiting || !IsLocked(view.world, view.database)) return false;
+  if (view.run.state != RunState::kWaiting) return false;
+  if (!IsLocked(view.world, view.database) && !NeedsTheLockOfASchema(view)) return false;
   if (view.instructions.mutating) return true;
   // A reading fetches its artifact before it connects.
   const bool has_artifact =

@@ -22,7 +22,7 @@ namespace sim {
 // What an executor reports if it gives up waiting for the database lock.
 inline constexpr char kLockedMessage[] = "another session holds the database lock";
 
-// Whether a client that wants to look at Truth::databases[`database`] must wait for its lock.
+// Whether every client that wants to look at Truth::databases[`database`] must wait for its lock.
 bool IsLocked(const World& world, int32_t database);
 
 // Whether the run has not looked at its database yet, and must wait for the lock first.

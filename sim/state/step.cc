@@ -69,6 +69,9 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<NodeStep::kDeletePod>, "forget"},
     {&HasMode<NodeStep::kPause>, "pause-node"},
     {&HasMode<NodeStep::kResume>, "resume-node"},
+    {&HasMode<NodeStep::kMarkPod>, "mark-unready"},
+    {&HasMode<StallStep::kBegin>, "stall"},
+    {&HasMode<StallStep::kEnd>, "end-stall"},
 };
 
 }  // namespace

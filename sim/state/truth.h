@@ -21,6 +21,7 @@
 #include "sim/apiserver/interner.h"
 #include "sim/state/assumption.h"
 #include "sim/state/registry.h"
+#include "sim/state/stallable.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
 
@@ -143,6 +144,8 @@ struct OperationTruth {
   bool interleaved_without_lease = false;
   // Its executor did not compare the databases, and `planned_secret` led to another one.
   bool secret_repointed = false;
+  // Its executor got no response to a statement that took effect, and took that for a failure.
+  bool misjudged_a_commit = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
 };
@@ -311,6 +314,9 @@ struct Truth {
   bool second_pods = false;
   // Runners kill their child at the execution deadline, without a grace period. Constant.
   bool kills_at_deadline = false;
+  // A schema's Applies and Plans share a lock of their own, as in Ptah. Constant.
+  bool schemas_have_a_lock = false;
+  Stalls stalls;
   AssumptionSet assumptions;  // Constant within a scenario.
   // "RESOURCE_UID ARTIFACT_DIGEST POLICY_DIGEST" for each artifact of a resource and each policy
   // under which that artifact passed its latest verification, sorted.

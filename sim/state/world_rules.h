@@ -50,6 +50,8 @@ struct WorldRules {
   bool lock_timeouts = false;        // Such a statement may last until a user ends its session.
   bool cluster_restores = false;  // The cluster may be restored to a state older than the database.
   bool refused_pods = false;      // A kubelet may refuse a Pod, for example for lack of CPU.
+  bool stalls = false;            // Any actor may stall, briefly or for good.
+  bool unready_pods = false;      // The Pods of an unreachable node are marked as not ready.
   // Faults also strike the retries of a reading. Otherwise the number of retries is bounded.
   bool faults_in_retries = false;
   // The clock skew of a manager that starts beside the first (Process::wall_offset_ms).

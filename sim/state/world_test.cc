@@ -238,7 +238,11 @@ World LaterByAnHour() {
           schema->status().next_reconciliation_time_ms() + kHourMs);
       entry.object = interner.Intern(entry.object->key.kind, schema);
     } else {
-      entry.object = interner.Intern(entry.object->key.kind, entry.object->message);
+      const std::shared_ptr<google::protobuf::Message> other(entry.object->message->New());
+      other->CopyFrom(*entry.object->message);
+      api::ObjectMeta& meta = *api::MutableMetaOf(other.get());
+      meta.set_creation_timestamp_ms(meta.creation_timestamp_ms() + kHourMs);
+      entry.object = interner.Intern(entry.object->key.kind, other);
     }
   }
   world.now_ms += kHourMs;
@@ -262,8 +266,9 @@ TEST(DigestTest, TimeMattersOnlyUntilTheLastDeadline) {
   };
   EXPECT_EQ(Moved(advance(1)), "vmt");
   // Once every deadline is past and the Lease was watched for long enough, nothing moves any more.
+  // That of a Pod which has not started can be a day away.
   const auto store = FullStore();
-  store->world.now_ms += 200'000;
+  store->world.now_ms += 90'000'000;
   const base::Hash128 late = StateKey(store->world, {});
   store->world.now_ms += 100'000;
   EXPECT_EQ(StateKey(store->world, {}), late);

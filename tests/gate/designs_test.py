@@ -15,7 +15,8 @@ EXECUTION = NEWER | {"uncertain-release-is-unrecorded"}
 OLDER = EXECUTION | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
 # Every page has these.
 HOLES = {"foreground-deletion-stops-the-executor", "lease-is-taken-for-a-retired-claim",
-         "lost-status-does-not-hold-deletion", "statement-outlives-its-pod",
+         "lost-commit-counts-as-failed", "lost-status-does-not-hold-deletion",
+         "statement-outlives-its-pod",
          "unrecorded-epoch-orphans-the-lease", "unresolved-run-does-not-hold-deletion",
          "waiting-uses-up-the-window"}
 
@@ -91,8 +92,22 @@ def test_an_unrecorded_epoch_is_a_hole_of_the_pages(gate):
 def test_a_statement_that_outlives_its_pod_is_a_hole_of_the_pages(gate):
     printed = gate.run(1, "replay", f"{TREE}/docs/gate/sql-applied-twice.schedule")
     assert "known hole statement-outlives-its-pod" in printed
-    assert "commits the statement that Apply Pod 1 sent" in printed
-    gate.run(0, "gate", "schema-orphan-replanned")
+    assert "the database commits the statement that Apply Pod" in printed
+    assert "SQL was repeated" in printed
+    gate.run(0, "gate", "migration-orphan-undone")
+
+
+def test_ptahs_lock_protects_a_schema_from_its_killed_statement(gate):
+    report = search(gate, "newer", "schema-orphan-replanned")
+    assert "statement-outlives-its-pod" not in [one["name"] for one in report["holes"]]
+
+
+def test_ptah_records_a_lost_commit_as_failed(gate):
+    printed = gate.run(1, "replay", f"{TREE}/docs/gate/lost-commit.schedule")
+    assert "known hole lost-commit-counts-as-failed" in printed
+    printed = gate.report(1, "gate --design newer --drop-assumption repairs-check-the-data "
+                          "migration-commit-lost-retried")
+    assert "sql-runs-once" in printed
 
 
 def test_each_design_shows_exactly_its_windows(gate):
@@ -147,8 +162,7 @@ def test_only_the_current_design_finishes_a_run_across_a_new_binding(gate):
 
 @pytest.mark.nightly(stage="designs")
 def test_only_the_current_design_waits_for_the_statement_of_a_killed_executor(gate):
-    for scenario in ["schema-orphan-replanned", "migration-orphan-undone",
-                     "schema-orphan-neighbour"]:
+    for scenario in ["migration-orphan-undone", "schema-orphan-neighbour"]:
         report = search(gate, "newer", scenario, verdicts=["holes"])
         assert "statement-outlives-its-pod" in [one["name"] for one in report["holes"]]
 

@@ -51,7 +51,8 @@ class TestOtherDesigns:
             "uncertain-release-is-unrecorded", "unresolved-run-does-not-hold-deletion",
             "foreground-deletion-stops-the-executor", "lost-status-does-not-hold-deletion",
             "lease-is-taken-for-a-retired-claim", "statement-outlives-its-pod",
-            "waiting-uses-up-the-window", "unrecorded-epoch-orphans-the-lease"]
+            "waiting-uses-up-the-window", "unrecorded-epoch-orphans-the-lease",
+            "lost-commit-counts-as-failed"]
         assert re.search(
             "^Harm: Running SQL is killed", cell(rows["unresolved-run-does-not-hold-deletion"]))
         assert re.search(

@@ -246,8 +246,8 @@ def simulated_states():
     """Returns the states of sim/ptah/interrupted_files.tsv that the simulator reaches."""
     lines = (TREE / "sim/ptah/interrupted_files.tsv").read_text().splitlines()
     rows = [line.split("\t") for line in lines if not line.startswith("#")]
-    return {(mode, int(count), row) for _, mode, counts, row, _, _, *exception in rows
-            for count in counts.split(",") if not exception}
+    return {(mode, int(count), row) for _, mode, count, row, _, _, _, *exception in rows
+            if not exception}
 
 
 @pytest.mark.parametrize("mode", ("file", "none"))

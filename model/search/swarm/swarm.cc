@@ -55,10 +55,10 @@ StepGroups GroupSteps(const sim::World& world, std::vector<Step> steps) {
     if (runs_sql && step.traits.faults > 0) return groups.slow_starts;
     if (step.traits.faults > 0) return groups.faults;
     if (step.world->kind() == sim::StepKind::kAdvanceClock) return groups.clock;
-    const bool ends_a_fault = step.world->Is(sim::Act::kRetire) ||
-                              step.world->Is(sim::Act::kLift) ||
-                              step.world->Is(sim::InformerStep::kCatchUp) ||
-                              step.world->kind() == sim::StepKind::kDeliver;
+    const bool ends_a_fault =
+        step.world->Is(sim::Act::kRetire) || step.world->Is(sim::Act::kLift) ||
+        step.world->Is(sim::StallStep::kEnd) || step.world->Is(sim::InformerStep::kCatchUp) ||
+        step.world->kind() == sim::StepKind::kDeliver;
     if (ends_a_fault) return groups.ends_of_faults;
     const bool is_help =
         step.world->kind() == sim::StepKind::kPerson && !step.world->Is(sim::Act::kApprove);
