@@ -223,7 +223,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
   Crew crew(scenarios.size());
   const std::vector<size_t> by_size =
-      request.by_rank ? ByRank(scenarios)
+      request.by_rank ? ByRank(scenarios, request.suspects)
                       : BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst
                                                               : SizeOrder::kLargestFirst);
   std::vector<size_t> by_start = request.stops_after ? by_size : BySimilarity(scenarios);

@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "gate/ranking.h"
 #include "gate/shared_flags.h"
 #include "model/scenarios/scenario.h"
 #include "model/search/replay.h"
@@ -40,6 +41,7 @@ struct ExploreRequest {
       std::make_shared<SharedFlags>(model::Properties().size());
   // With `stops_after`: take the scenarios in the order of ByRank(), and not of their size.
   bool by_rank = false;
+  Suspects suspects;  // For that order.
   // Without a state limit in `options`: stop a scenario that has many times its recorded states.
   bool limits_growth = false;
   bool shows_loops = false;         // Say what a scenario repeats if it reaches a state limit.

@@ -124,6 +124,10 @@ TEST(ScenariosTest, TheRankPrefersWhatNoEarlierScenarioReaches) {
   add("c", 900, {"x", "z"});
   ASSERT_TRUE(base::WriteFile(OrderPath(), OrderText(report)).ok());
   EXPECT_EQ(ByRank(*ScenariosNamed({})), (std::vector<size_t>{3, 1, 2, 0}));
+  EXPECT_EQ(ByRank(*ScenariosNamed({}), ParseSuspects("a=2 b c=x gone=9")),
+            (std::vector<size_t>{3, 0, 1, 2}));
+  EXPECT_EQ(ByRank(*ScenariosNamed({}), ParseSuspects("a=2 c=3")),
+            (std::vector<size_t>{3, 0, 2, 1}));
   EXPECT_EQ(RecordedStatesOf("c"), 90u);
   EXPECT_EQ(RecordedStatesOf("new"), std::nullopt);
 }

@@ -182,6 +182,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   report.set_whole(scope == Scope::kFull);
   request.observe_table = report.whole();
   request.by_rank = options.fail_fast && options.quick;
+  request.suspects = ParseSuspects(base::GetEnv("STOPGAP_SUSPECTS"));
   // Other bounds and designs have other sizes than the recorded ones.
   request.limits_growth = !options.faults_max && !AltersTheModel(options) && !options.write_sizes;
   request.shows_loops = !options.exhaustive;

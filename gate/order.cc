@@ -74,10 +74,18 @@ std::optional<uint64_t> RecordedStatesOf(const std::string& name) {
   return ValuesOf(std::vector{name}, Column::kStates).front();
 }
 
-std::vector<size_t> ByRank(const std::vector<model::LoadedScenario>& scenarios) {
+std::vector<size_t> ByRank(const std::vector<model::LoadedScenario>& scenarios,
+                           const Suspects& suspects) {
   const std::vector<std::optional<uint64_t>> ranks = ValuesOf(scenarios, Column::kRank);
   std::vector<size_t> order = BySize(scenarios, SizeOrder::kSmallestFirst);
-  std::ranges::stable_sort(order, {}, [&](size_t at) { return ranks[at]; });
+  const std::vector<std::optional<uint64_t>> sizes = ValuesOf(scenarios, Column::kSize),
+                                             states = ValuesOf(scenarios, Column::kStates);
+  std::ranges::stable_sort(order, {}, [&](size_t at) {
+    const auto suspect = suspects.find(scenarios[at].name);
+    const double weight = suspect == suspects.end() ? 0 : suspect->second;
+    const double cost_ms = ShallowCostMs(sizes[at].value_or(0), states[at].value_or(0));
+    return std::tuple(ranks[at].has_value(), -weight / cost_ms, ranks[at]);
+  });
   return order;
 }
 

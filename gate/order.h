@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "gate/ranking.h"
 #include "model/scenarios/scenario.h"
 #include "reports/report.pb.h"
 
@@ -44,9 +45,10 @@ enum class SizeOrder {
 std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
                            SizeOrder size_order);
 
-// Returns the indices of `scenarios` by their rank in that file (ranking.h). Unlisted ones come
-// first.
-std::vector<size_t> ByRank(const std::vector<model::LoadedScenario>& scenarios);
+// Returns the indices of `scenarios` by the weight of a suspect for its time, and otherwise by
+// their rank in that file (ranking.h). Unlisted ones come first.
+std::vector<size_t> ByRank(const std::vector<model::LoadedScenario>& scenarios,
+                           const Suspects& suspects = {});
 
 // Returns the indices of `scenarios` in the order in which to start them, if all are explored.
 // Large and unlisted ones come first, as in kLargestFirst. The others are grouped by how they

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "gate/shallow.h"
 
 namespace gate {
@@ -34,20 +36,30 @@ std::vector<std::string> ReachedBy(const reports::ScenarioReport& scenario) {
   return names;
 }
 
-// A shallow search also has the setup, and the states that need no fault.
-double ShallowCostMs(const reports::ScenarioReport& scenario) {
+}  // namespace
+
+// It also has the setup, and the states that need no fault.
+double ShallowCostMs(uint64_t full_ms, uint64_t states) {
   constexpr double kFixedMs = 100;
-  const double share = 2.0 * kQuickStates / std::max<uint64_t>(scenario.states(), 2 * kQuickStates);
-  return kFixedMs + share * scenario.work();
+  const double share = 2.0 * kQuickStates / std::max<uint64_t>(states, 2 * kQuickStates);
+  return kFixedMs + share * full_ms;
 }
 
-}  // namespace
+Suspects ParseSuspects(absl::string_view text) {
+  Suspects suspects;
+  for (const absl::string_view item : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
+    const std::pair<std::string, absl::string_view> parts = absl::StrSplit(item, '=');
+    if (uint64_t weight = 0; absl::SimpleAtoi(parts.second, &weight))
+      suspects[parts.first] = weight;
+  }
+  return suspects;
+}
 
 std::map<std::string, size_t> RanksOf(const reports::GateReport& report) {
   std::map<std::string, size_t> numbers;
   std::vector<Candidate> left;
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    left.push_back({scenario.scenario(), ShallowCostMs(scenario), {}});
+    left.push_back({scenario.scenario(), ShallowCostMs(scenario.work(), scenario.states()), {}});
     for (const std::string& name : ReachedBy(scenario))
       left.back().reaches.push_back(numbers.try_emplace(name, numbers.size()).first->second);
   }

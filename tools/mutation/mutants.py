@@ -42,6 +42,7 @@ import tomllib
 
 import mutant_bodies
 import mutant_build
+import suspects
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ENTRIES = ROOT / "tools/mutation/mutants/"
@@ -372,16 +373,18 @@ def measure_quick(variants, entries, jobs):
     print(f"--quick catches {sum(caught)} of {len(searched)} scenario mutants")
 
 
-def keep(variants, directory):
+def keep(variants, directory, entries=()):
     """Copies the programs to `directory`, with a script for each variant that bears its name."""
     (directory / ".programs").mkdir(parents=True)
     for program in {variant.program for variant in variants.values()}:
         shutil.copy(program, directory / ".programs")
+    weights = {entry["name"]: suspects.variable_for_mutant(entry) for entry in entries}
     for name, variant in variants.items():
         (directory / name).write_text(
             "#!/bin/sh\n"
             f'[ -n "$STOPGAP_ROOT" ] || export STOPGAP_ROOT={shlex.quote(str(ROOT))}\n'
             f'export STOPGAP_MUTANT={variant.number} STOPGAP_CALLED="$0"\n'
+            f'export STOPGAP_SUSPECTS={shlex.quote(weights.get(name, ""))}\n'
             f'exec "$(dirname "$0")/.programs/{variant.program.name}" "$@"\n')
         (directory / name).chmod(0o755)
 
@@ -400,7 +403,7 @@ def build_and_run(entries, arguments, scratch):
         if arguments.quick:
             measure_quick(variants, entries, arguments.jobs)
         return code
-    keep(variants[GATE], arguments.keep)
+    keep(variants[GATE], arguments.keep, entries)
     kept = len(variants[GATE].keys() - {CONTROL})
     print(f"{kept} of {len(entries)} mutants are in {arguments.keep}; "
           f"{count_alone(variants[GATE])} built alone")
