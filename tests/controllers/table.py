@@ -530,7 +530,7 @@ CASES = (
          APP, only("failed-read"), replays=True),
     *bug("lost-lookup", "(?i)external", 'the call "send GET / to the dependency" fails',
          cloud("sequential"), only("failed-read")),
-    *bug("drops-command", "external", 'the call "send .* to Pod shop/db-.*" fails',
+    *bug("drops-command", "external", 'the call "send 2 bytes to Pod shop/db-.*" fails',
          APP, only("rejected-write"), replays=True),
     *bug("ticks-twice", "backup-.* was run more than once", 'crashes after "create Persistent',
          only("crash", "downtime")),

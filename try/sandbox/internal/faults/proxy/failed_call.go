@@ -72,15 +72,32 @@ func (s *Session) FailsStatement(statement string, isWrite bool, state string) b
 	return s.failureOf(&protocol.Call{Text: "SQL " + statement, IsWrite: isWrite}, state) != nil
 }
 
-// LosesCommand notes a message of the controller in a protocol that the sandbox does not speak, and reports whether
-// a fault loses it. label is a podnet.Command's, and to names the receiver.
-func (s *Session) LosesCommand(label, to, state string) bool {
-	if label == "" {
+// Command is a message of the controller in a protocol that the sandbox does not speak.
+type Command struct {
+	Label string // that of a podnet.Command
+	To    string // names the receiver
+	// ShowsEffect means that NoteEffect follows if the command changes something. Otherwise most commands count
+	// as writes.
+	ShowsEffect bool
+}
+
+func (c Command) text() string { return fmt.Sprint("send ", c.Label, " to ", PathPattern(c.To)) }
+
+// NoteEffect makes a command count as a write, which gets its fault earlier in a campaign.
+func (s *Session) NoteEffect(c Command) {
+	for _, call := range s.usage.calls {
+		call.IsWrite = call.IsWrite || call.Text == c.text()
+	}
+}
+
+// LosesCommand notes a command in the external state with this digest, and reports whether a fault loses it.
+func (s *Session) LosesCommand(c Command, state string) bool {
+	if c.Label == "" {
 		return false
 	}
-	isRead := strings.HasPrefix(label, "GET ") || strings.HasPrefix(label, "HEAD ")
-	call := &protocol.Call{Text: fmt.Sprint("send ", label, " to ", PathPattern(to)), IsWrite: !isRead}
-	state = to + " " + state
+	isRead := c.ShowsEffect || strings.HasPrefix(c.Label, "GET ") || strings.HasPrefix(c.Label, "HEAD ")
+	call := &protocol.Call{Text: c.text(), IsWrite: !isRead}
+	state = c.To + " " + state
 	for _, f := range s.callFailures {
 		isRepeat := f.call == call.Text && f.lastState == state && s.World.Now().Sub(f.lastTime) < repeatPeriod
 		if isRepeat && f.repeats < maxFailedRepeats {

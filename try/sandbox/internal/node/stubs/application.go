@@ -58,7 +58,11 @@ func (a *appStub) Relay(client, server *lockstep.Conn, to application.Target) {
 		},
 		Loses: func(request []byte) bool {
 			r := a.stubs.runOf(client)
-			return r != nil && r.session.LosesCommand(podnet.LabelOf(request), to.String(), r.config.State.External)
+			if r == nil {
+				return false
+			}
+			r.lastCommand = &proxy.Command{Label: podnet.LabelOf(request), To: to.String(), ShowsEffect: true}
+			return r.session.LosesCommand(*r.lastCommand, r.config.State.External)
 		},
 	})
 }

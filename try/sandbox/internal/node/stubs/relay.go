@@ -1,6 +1,7 @@
 package stubs
 
 import (
+	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/podnet"
 	"stopgap.dev/sandbox/internal/node/postgres"
@@ -21,9 +22,11 @@ func (s *Stubs) RelayDependency(client, server *lockstep.Conn) {
 		if !server.Readable() {
 			request := client.Take()
 			if r != nil {
-				isCommand := len(request) > 0 && connection.IsOfOtherProtocol(request)
-				if isCommand && r.session.LosesCommand(podnet.LabelOf(request), "the dependency", r.config.State.External) {
-					return
+				if len(request) > 0 && connection.IsOfOtherProtocol(request) {
+					command := proxy.Command{Label: podnet.LabelOf(request), To: "the dependency"}
+					if r.session.LosesCommand(command, r.config.State.External) {
+						return
+					}
 				}
 				request = connection.Intercept(request, func(one postgres.Statement) bool {
 					return r.session.FailsStatement(one.Shape, one.IsWrite, r.config.State.External)

@@ -106,7 +106,7 @@ func (r *run) captureCommands(p *lockstep.Process) {
 			continue
 		}
 		r.short.Active(r.Now())
-		if r.session.LosesCommand(command.Label, to.String(), "") {
+		if r.session.LosesCommand(proxy.Command{Label: command.Label, To: to.String()}, "") {
 			s.world.LoseInput(command.From)
 			continue
 		}
