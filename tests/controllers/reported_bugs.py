@@ -162,6 +162,8 @@ def half_scaled(app):
             raise Retry("the Pod to drain does not exist")
         patch(members, spec={"replicas": size})
         set_status(app, step="Removing")
+    elif members["spec"]["replicas"] < size:
+        patch(members, spec={"replicas": size})
     elif not shrunk and leaving:
         set_status(app, step="Draining")
     elif shrunk and not leaving:

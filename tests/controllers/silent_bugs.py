@@ -166,3 +166,15 @@ def counts_twice(app):
             set_status(app, credits=credits)
         ensure("ConfigMap", "settings", owned_by(app))
         set_status(app, phase="Ready", billed=generation, credits=credits)
+
+
+@case()
+def revokes_briefly(app):
+    """Unless FIXED, each process removes a grant and restores it, although it is right already."""
+    for attempt in range(0 if memory.get("has granted") else 2):
+        time.sleep(1)  # The restarted run then outlasts the reference run.
+        if attempt and not FIXED:
+            web("DELETE", "/grant")
+        web("PUT", "/grant", ["connect"])
+    memory["has granted"] = True
+    report(app, True)

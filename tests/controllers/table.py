@@ -532,6 +532,8 @@ CASES = (
          cloud("sequential"), only("failed-read")),
     *bug("drops-command", "external", 'the call "send 2 bytes to Pod shop/db-.*" fails',
          APP, only("rejected-write"), replays=True),
+    *bug("revokes-briefly", "external entry.*grant.* is deleted needlessly", "crashes while idle",
+         APP, only("crash")),
     *bug("ticks-twice", "backup-.* was run more than once", 'crashes after "create Persistent',
          only("crash", "downtime")),
     *bug("forgets-target", 'data.target is "local"', "crashes", only("crash")),

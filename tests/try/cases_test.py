@@ -41,9 +41,9 @@ SAMPLE = set("""
     fine-order fine-time folder-twice gone-is-done ignores-edit ignores-tombstone job-twice
     lease-abandoned leaves-child logs-and-forgets marks-late missing-verb not-imitated
     overwrites-lists own-write-cache password-emptied postpones-rotation read-error ready-but-failed
-    renames-migration response-fails retries-run-out rolls-past-unready secret-goes-first
-    standby-works stays-read-only targets-dropped upgrade-renames volume-recreated wipes-claims
-    wrong-lifetime
+    renames-migration response-fails retries-run-out revokes-briefly rolls-past-unready
+    secret-goes-first standby-works stays-read-only targets-dropped upgrade-renames volume-recreated
+    wipes-claims wrong-lifetime
 """.split())
 
 
